@@ -42,9 +42,9 @@ public sealed class BrokerClient : IExtension
             RequestTimeout = Settings.RequestTimeout,
             ConnectTimeout = Settings.ConnectTimeout,
             FirstContactTimeout = Settings.FirstContactTimeout,
-            FirstContact = Cluster.FirstContact,
+            FirstContact = Cluster.Router.FirstContact,
             Backoff = Settings.MetadataBackoff,
-            Network = Cluster.Connections.Network,
+            Network = Cluster.Router.Factory.Network,
             Clock = Cluster.Clock,
         });
         system.RegisterOnTermination(Admin.Dispose);

@@ -9,8 +9,8 @@ namespace ActorBroker.Client;
 /// <param name="failure">The start of the error message.</param>
 /// <param name="isChange">Whether the operation changes cluster state.</param>
 /// <param name="enclosing">The call whose operation makes this call, or null.</param>
-internal sealed class AdminCall(AdminOptions options, FirstContact firstContact, string failure, bool isChange, AdminCall? enclosing)
-    : RetryingCall(options.Clock, options.Backoff, firstContact)
+internal sealed class AdminCall(AdminOptions options, BrokerRouter router, string failure, bool isChange, AdminCall? enclosing)
+    : RetryingCall(options.Clock, options.Backoff, router)
 {
     /// <summary>How long a failover may take to appear in the metadata. Even a fail-fast call waits this long for an unreachable broker's
     /// successor.</summary>

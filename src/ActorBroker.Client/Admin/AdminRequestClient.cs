@@ -10,9 +10,7 @@ namespace ActorBroker.Client;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class AdminRequestClient : IDisposable
 {
-    private readonly ConnectionPool _pool;
-    private readonly ContactList _contacts;
-    private readonly FirstContact _firstContact;
+    private readonly BrokerRouter _router;
     private readonly AsyncLocal<AdminCall?> _currentCall = new();    // the call whose operation runs in this asynchronous flow
     private ImmutableDictionary<NodeId, ClusterNode> _nodes = ImmutableDictionary<NodeId, ClusterNode>.Empty;
 
@@ -32,9 +30,8 @@ internal sealed class AdminRequestClient : IDisposable
 
         var factory = new ConnectionFactory(
             options.Network ?? SocketNetwork.Instance, options.Clock, options.ClientId, options.Security, options.ConnectTimeout);
-        _contacts = new ContactList(contactPoints, prefersContactPoints: true);
-        _firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
-        _pool = new ConnectionPool(factory, _firstContact);
+        var firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
+        _router = new BrokerRouter(factory, new ContactList(contactPoints, prefersContactPoints: true), firstContact);
     }
 
     public AdminOptions Options { get; }
@@ -50,9 +47,9 @@ internal sealed class AdminRequestClient : IDisposable
     public async Task<T> RetryAsync<T>(
         string failure, Func<CancellationToken, Task<T>> operation, TimeSpan? timeout, CancellationToken ct, bool isChange = false)
     {
-        var call = new AdminCall(Options, _firstContact, failure, isChange, enclosing: _currentCall.Value);
+        var call = new AdminCall(Options, _router, failure, isChange, enclosing: _currentCall.Value);
         _currentCall.Value = call;
-        return await call.RunAsync(operation, timeout ?? Options.RequestTimeout, _pool.Closed, ct).ConfigureAwait(false);
+        return await call.RunAsync(operation, timeout ?? Options.RequestTimeout, ct).ConfigureAwait(false);
     }
 
     /// <summary>Fetches metadata from any broker. If that broker does not know a topic, asks the controller too. If this client has
@@ -111,7 +108,7 @@ internal sealed class AdminRequestClient : IDisposable
         BrokerException? failure = null;
         List<(string Address, string Reason)> tried = [];
         var nodes = Volatile.Read(ref _nodes);
-        foreach (var address in _contacts.InOrder(nodes.Values))
+        foreach (var address in _router.Contacts.InOrder(nodes.Values))
         {
             try
             {
@@ -130,7 +127,7 @@ internal sealed class AdminRequestClient : IDisposable
         throw new BrokerUnavailableException(BrokerUnavailableException.Describe(tried), failure!.InnerException)
         {
             Reason = failure.Reason,
-            WasNeverAvailable = !_firstContact.IsEstablished,
+            WasNeverAvailable = !_router.FirstContact.IsEstablished,
         };
     }
 
@@ -142,7 +139,7 @@ internal sealed class AdminRequestClient : IDisposable
     }
 
     /// <summary>Makes <see cref="ConnectToAnyAsync"/> prefer the other brokers to one that responds, but cannot help.</summary>
-    public void Avoid(KafkaConnection broker) => _contacts.Deprioritize(broker.Address.ToString());
+    public void Avoid(KafkaConnection broker) => _router.Contacts.Deprioritize(broker.Address.ToString());
 
     public bool Knows(NodeId node) => Volatile.Read(ref _nodes).ContainsKey(node);
 
@@ -191,7 +188,7 @@ internal sealed class AdminRequestClient : IDisposable
         try
         {
             var response = await request(broker).WaitAsync(responseTimeout, Options.Clock, ct).ConfigureAwait(false);
-            _contacts.MarkResponded(broker.Address.ToString());
+            _router.Contacts.MarkResponded(broker.Address.ToString());
             return response;
         }
         catch (NotSupportedException missing)
@@ -201,7 +198,7 @@ internal sealed class AdminRequestClient : IDisposable
         catch (Exception lost) when (lost is ConnectionLostException or TimeoutException)
         {
             broker.Dispose();
-            _contacts.Deprioritize(broker.Address.ToString());
+            _router.Contacts.Deprioritize(broker.Address.ToString());
             var reason = lost is TimeoutException ? $"no response within {responseTimeout.TotalSeconds} s"
                 // A broker that is starting may have restarted while it executed the request, so report a closed connection.
                 : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed
@@ -210,13 +207,13 @@ internal sealed class AdminRequestClient : IDisposable
         }
     }
 
-    public void Dispose() => _pool.Dispose();
+    public void Dispose() => _router.Dispose();
 
     private async Task<KafkaConnection> ConnectAsync(BrokerAddress address, CancellationToken ct)
     {
         try
         {
-            return await _pool.GetAsync(address).WaitAsync(ct).ConfigureAwait(false);
+            return await _router.ConnectAsync(address).WaitAsync(ct).ConfigureAwait(false);
         }
         catch (ConnectionLostException lost)
         {

@@ -16,7 +16,6 @@ internal sealed class ClusterAccess : IDisposable
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(49);
 
     private readonly Func<string, IBrokerRoute> _routeTo;
-    private readonly ConnectionPool _pool;
     private IActorRef _actor = ActorRefs.Nobody;
     private ClusterView _view = ClusterView.Empty;
     private long _lastId;
@@ -25,32 +24,28 @@ internal sealed class ClusterAccess : IDisposable
     {
         var setup = ClientSetup.Of(system).WithAkkaContactPoints(system);
         Settings = settings;
-        Connections = new ConnectionFactory(setup.Network, setup.Clock, settings.ClientId, settings.Security, settings.ConnectTimeout);
-        Contacts = new ContactList(settings.ContactPoints);
-        FirstContact = new FirstContact(settings.FirstContactTimeout);
-        _pool = new ConnectionPool(Connections, FirstContact);
+        var connections = new ConnectionFactory(setup.Network, setup.Clock, settings.ClientId, settings.Security, settings.ConnectTimeout);
+        Router = new BrokerRouter(connections, new ContactList(settings.ContactPoints), new FirstContact(settings.FirstContactTimeout));
         if (setup.RouteTo is { } routeTo)
         {
             _routeTo = address => routeTo(system, address);
             return;
         }
 
-        var (connections, timeout) = (Connections, settings.RequestTimeout);
+        var timeout = settings.RequestTimeout;
         var sessions = system.ActorOf(Props.Create(() => new SessionsActor(connections, timeout)), $"{ActorName}-brokers");
-        _routeTo = address => new BrokerRoute(address, Connections, _pool, Contacts, sessions);
+        _routeTo = address => new BrokerRoute(address, Router, sessions);
     }
 
     public ClientSettings Settings { get; }
 
-    public ConnectionFactory Connections { get; }
+    public BrokerRouter Router { get; }
 
-    public TimeProvider Clock => Connections.Clock;
+    public TimeProvider Clock => Router.Factory.Clock;
 
     public SchedulerClock RequestClock { get; private set; } = null!;
 
-    public ContactList Contacts { get; }
-
-    public FirstContact FirstContact { get; }
+    public ContactList Contacts => Router.Contacts;
 
     /// <summary>The latest metadata; empty before the first refresh.</summary>
     public ClusterView View => Volatile.Read(ref _view);
@@ -85,7 +80,7 @@ internal sealed class ClusterAccess : IDisposable
         var done = new TaskCompletionSource<ClusterView>(TaskCreationOptions.RunContinuationsAsynchronously);
         Notify(new RefreshView(id, topics, createMissing, newerThan, done));
         using var cancelled = ct.UnsafeRegister(_ => Cancel(), null);
-        using var closed = _pool.Closed.UnsafeRegister(
+        using var closed = Router.Closed.UnsafeRegister(
             _ => done.TrySetException(new ClientClosedException("The client has ended with its actor system.")), null);
         return await done.Task.ConfigureAwait(false);
 
@@ -100,7 +95,7 @@ internal sealed class ClusterAccess : IDisposable
     /// <exception cref="BrokerException">The broker's error, or the reason why no broker responded.</exception>
     public Task<TReply> AskAnyAsync<TReply>(ISessionRequest request, TimeSpan timeout, CancellationToken ct)
         where TReply : ISessionReply =>
-        new ClusterCall(this, request).SendAsync<TReply>(timeout < TimeoutMax ? timeout : TimeoutMax, _pool.Closed, ct);
+        new ClusterCall(this, request).SendAsync<TReply>(timeout < TimeoutMax ? timeout : TimeoutMax, ct);
 
     public void Notify(IClusterMessage message) => _actor.Tell(message, ActorRefs.NoSender);
 
@@ -118,5 +113,5 @@ internal sealed class ClusterAccess : IDisposable
     }
 
     /// <summary>Called only by the <see cref="ClusterActor"/>, when it stops.</summary>
-    public void Dispose() => _pool.Dispose();
+    public void Dispose() => Router.Dispose();
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Cluster;
 /// is safe to repeat, so a slow broker keeps its connection and its late response is accepted too. A long poll is not resent while its
 /// broker stays connected.</remarks>
 internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request)
-    : RetryingCall(cluster.RequestClock, cluster.Settings.MetadataBackoff, cluster.FirstContact)
+    : RetryingCall(cluster.RequestClock, cluster.Settings.MetadataBackoff, cluster.Router)
 {
     private static readonly TimeSpan MetadataAttemptMax = TimeSpan.FromSeconds(1);
 
@@ -19,13 +19,15 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
     private TimeSpan _lastResponseAt;
     private bool _hadResponseInRound;
 
+    private FirstContact FirstContact => cluster.Router.FirstContact;
+
     private string RequestName => request.GetType().Name;
 
-    public async Task<TReply> SendAsync<TReply>(TimeSpan timeout, CancellationToken closed, CancellationToken ct)
+    public async Task<TReply> SendAsync<TReply>(TimeSpan timeout, CancellationToken ct)
     {
-        if (closed.IsCancellationRequested) throw ClosedError();    // the scheduler may have stopped
+        if (cluster.Router.Closed.IsCancellationRequested) throw ClosedError();    // the scheduler may have stopped
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var outcome = await Task.WhenAny(RunAsync(TryBrokersAsync, timeout, closed, finished.Token), _lateReply.Task).ConfigureAwait(false);
+        var outcome = await Task.WhenAny(RunAsync(TryBrokersAsync, timeout, finished.Token), _lateReply.Task).ConfigureAwait(false);
         _lateReply.TrySetCanceled(CancellationToken.None);
         await finished.CancelAsync().ConfigureAwait(false);
         if (outcome.Exception?.InnerException is BrokerUnavailableException) ReportUnreachable(isOver: true);
@@ -140,7 +142,7 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
             }
             catch (TimeoutException)
             {
-                var hint = cluster.FirstContact.IsEstablished ? "" : $": {KafkaConnection.NoResponseHint(cluster.Settings.Security)}";
+                var hint = FirstContact.IsEstablished ? "" : $": {KafkaConnection.NoResponseHint(cluster.Settings.Security)}";
                 return new BrokerUnreachable(_address, $"no response within {limit.TotalSeconds} s{hint}", IsPermanent: false);
             }
         }
@@ -150,7 +152,7 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
     /// contact waits longer, because a slow failure may explain a wrong address.</summary>
     private TimeSpan AttemptLimit()
     {
-        var hasAlternative = request is DescribeCluster && _round.Count > 0 && cluster.FirstContact.IsEstablished;
+        var hasAlternative = request is DescribeCluster && _round.Count > 0 && FirstContact.IsEstablished;
         var timeout = cluster.Settings.ConnectTimeout;
         return hasAlternative && timeout > MetadataAttemptMax ? MetadataAttemptMax : timeout;
     }
@@ -190,7 +192,7 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
     private void RecordResponse()
     {
         _attempts.Reached();
-        cluster.FirstContact.MarkEstablished();
+        FirstContact.MarkEstablished();
         (_lastResponseAt, _hadResponseInRound) = (Elapsed, true);
     }
 
@@ -198,5 +200,5 @@ internal sealed class ClusterCall(ClusterAccess cluster, ISessionRequest request
         cluster.Notify(new AllBrokersUnreachable(_attempts.FailureSummary, Elapsed - _lastResponseAt, isOver));
 
     private BrokerUnavailableException Unavailable() =>
-        new(_attempts.FailureSummary) { WasNeverAvailable = !cluster.FirstContact.IsEstablished };
+        new(_attempts.FailureSummary) { WasNeverAvailable = !FirstContact.IsEstablished };
 }

@@ -207,7 +207,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     /// <summary>Owns the connection, so that one which opens after the actor has stopped is closed too.</summary>
     private async Task ConnectAsync(ShareLink link, string address, IActorRef self)
     {
-        using var connection = await _client.Cluster.Connections.OpenAsync(address).ConfigureAwait(false);
+        using var connection = await _client.Cluster.Router.Factory.OpenAsync(address).ConfigureAwait(false);
         self.Tell(new LinkChanged(link, connection), ActorRefs.NoSender);
         await Task.WhenAny(connection.Ended, _ended.Task).ConfigureAwait(false);
     }

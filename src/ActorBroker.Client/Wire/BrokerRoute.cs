@@ -13,8 +13,7 @@ internal interface IBrokerRoute : ICanTell
 
 /// <summary>Sends request messages as Kafka requests. Failures are values, because the caller may have stopped waiting.</summary>
 /// <param name="sessions">The <see cref="SessionsActor"/>, which opens produce and fetch sessions.</param>
-internal sealed class BrokerRoute(string address, ConnectionFactory factory, ConnectionPool pool, ContactList contacts, IActorRef sessions)
-    : IBrokerRoute
+internal sealed class BrokerRoute(string address, BrokerRouter router, IActorRef sessions) : IBrokerRoute
 {
     public void Tell(object message, IActorRef sender) => sessions.Tell(new OpenSession(address, message, sender), ActorRefs.NoSender);
 
@@ -23,7 +22,7 @@ internal sealed class BrokerRoute(string address, ConnectionFactory factory, Con
     private async Task<BrokerConnected> OpenAsync()
     {
         var parsed = BrokerAddress.ParseContactPoint(address) ?? throw new ConnectionLostException("it is not a valid address");
-        var pooled = await pool.GetAsync(parsed).ConfigureAwait(false);
+        var pooled = await router.ConnectAsync(parsed).ConfigureAwait(false);
         return new BrokerConnected(request => OutcomeOfAsync(SendAsync(pooled, request)), pooled.Ended);
     }
 
@@ -47,7 +46,7 @@ internal sealed class BrokerRoute(string address, ConnectionFactory factory, Con
 
     private async Task<ISessionReply> SendAsync(KafkaConnection pooled, ISessionRequest request)
     {
-        if (RequestRules.GroupOf(request) is { } group && contacts.CoordinatorOf(group) != address
+        if (RequestRules.GroupOf(request) is { } group && router.Contacts.CoordinatorOf(group) != address
             && await RefuseUnlessCoordinatorAsync(pooled, group).ConfigureAwait(false) is { } refusal)
         {
             return refusal;
@@ -68,8 +67,8 @@ internal sealed class BrokerRoute(string address, ConnectionFactory factory, Con
 
         // A broker responds in request order, so a long poll would block the pooled connection. The broker also takes a member's client ID
         // from the connection that it joins on.
-        var clientId = (request as JoinGroup)?.ClientId ?? factory.ClientId;
-        using var dedicated = await (factory with { ClientId = clientId }).OpenAsync(address).ConfigureAwait(false);
+        var clientId = (request as JoinGroup)?.ClientId ?? router.Factory.ClientId;
+        using var dedicated = await (router.Factory with { ClientId = clientId }).OpenAsync(address).ConfigureAwait(false);
         return await SendAsKafkaRequestAsync(dedicated, request).ConfigureAwait(false);
     }
 
@@ -84,7 +83,7 @@ internal sealed class BrokerRoute(string address, ConnectionFactory factory, Con
         }
 
         var coordinator = lookup.Address.ToString();
-        contacts.RememberCoordinator(group, coordinator);
+        router.Contacts.RememberCoordinator(group, coordinator);
         return coordinator == address ? null : new RequestRefused(SessionError.NotCoordinator, $"{coordinator} coordinates group {group}");
     }
 

@@ -3,27 +3,25 @@ namespace ActorBroker.Client.Wire;
 /// <summary>The deadline, cancellation and retries of one call to the brokers. A subclass decides which errors are retried, and words the
 /// exceptions.</summary>
 /// <remarks>It needs no actor system, so that the command-line tool starts quickly.</remarks>
-internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff, FirstContact firstContact)
+internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff, BrokerRouter router)
 {
     private readonly long _startedAt = clock.GetTimestamp();
 
     protected TimeSpan Elapsed => clock.GetElapsedTime(_startedAt);
 
     /// <param name="operation">Throws <see cref="BrokerUnavailableException"/> if it has reached no broker at any address.</param>
-    /// <param name="closed">Cancelled when the client ends.</param>
-    public async Task<T> RunAsync<T>(
-        Func<CancellationToken, Task<T>> operation, TimeSpan timeout, CancellationToken closed, CancellationToken ct)
+    public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> operation, TimeSpan timeout, CancellationToken ct)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         using var deadline = new CancellationTokenSource(timeout, clock);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, closed, ct);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, router.Closed, ct);
         try
         {
             return await RetryAsync(operation, linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw closed.IsCancellationRequested ? ClosedError() : DeadlineError(timeout);
+            throw router.Closed.IsCancellationRequested ? ClosedError() : DeadlineError(timeout);
         }
         catch (Exception error) when (Translate(error) is { } translated)
         {
@@ -54,7 +52,7 @@ internal abstract class RetryingCall(TimeProvider clock, BackoffSettings backoff
             catch (BrokerException error) when (ShouldRetry(error))
             {
                 OnRetriableError(error);
-                if (error is BrokerUnavailableException && firstContact.IsGivenUp(Elapsed + pause)) throw;
+                if (error is BrokerUnavailableException && router.FirstContact.IsGivenUp(Elapsed + pause)) throw;
                 await Task.Delay(pause, clock, ct).ConfigureAwait(false);
             }
         }

@@ -14,11 +14,13 @@ public sealed class RetryingCallTests
         bool areAllUnreachable, bool hasResponded, string pausesMs)
     {
         var (clock, firstContact) = (new SkippingClock(), new FirstContact(TimeSpan.FromMilliseconds(1100)));
+        var factory = new ConnectionFactory(SocketNetwork.Instance, clock, "test", ClientSecurity.None, Deadline);
+        using var router = new BrokerRouter(factory, new ContactList([]), firstContact);
         if (hasResponded) firstContact.MarkEstablished();
         var failure = areAllUnreachable ? new BrokerUnavailableException("down") : new BrokerException(SessionError.None, true, "busy");
 
-        var thrown = await Xunit.Record.ExceptionAsync(() => new Call(clock, firstContact).RunAsync(
-            _ => clock.PausesMs.Count < 5 ? throw failure : Task.FromResult(0), Deadline, default, default));
+        var thrown = await Xunit.Record.ExceptionAsync(() => new Call(clock, router).RunAsync(
+            _ => clock.PausesMs.Count < 5 ? throw failure : Task.FromResult(0), Deadline, default));
 
         Assert.Equal(pausesMs, string.Join(' ', clock.PausesMs));
         Assert.Same(areAllUnreachable && !hasResponded ? failure : null, thrown);
@@ -40,8 +42,8 @@ public sealed class RetryingCallTests
         }
     }
 
-    private sealed class Call(TimeProvider clock, FirstContact firstContact)
-        : RetryingCall(clock, new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(400)), firstContact)
+    private sealed class Call(TimeProvider clock, BrokerRouter router)
+        : RetryingCall(clock, new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(400)), router)
     {
         protected override bool ShouldRetry(BrokerException error) => true;
 

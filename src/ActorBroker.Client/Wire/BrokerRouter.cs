@@ -2,20 +2,28 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Keeps one shared connection per broker. It opens the connection on first use, and again after it has closed.</summary>
-/// <remarks>Thread-safe, and needs no actor system. The admin client has a pool of its own: a broker responds in request order, so a slow
+/// <summary>How a <see cref="RetryingCall"/> reaches brokers: the order in which to try them, and one shared connection to each. A
+/// connection is opened on first use, and again after it has closed.</summary>
+/// <remarks>Thread-safe, and needs no actor system. The admin client has a router of its own: a broker responds in request order, so a slow
 /// admin request would delay the heartbeats of consumers.</remarks>
-internal sealed class ConnectionPool(ConnectionFactory factory, FirstContact firstContact) : IDisposable
+internal sealed class BrokerRouter(ConnectionFactory factory, ContactList contacts, FirstContact firstContact) : IDisposable
 {
     private readonly ConcurrentDictionary<BrokerAddress, Lazy<Task<KafkaConnection>>> _connections = [];
     private readonly CancellationTokenSource _closed = new();
 
-    /// <summary>Cancelled when the pool is disposed.</summary>
+    /// <summary>For connections that are not shared.</summary>
+    public ConnectionFactory Factory => factory;
+
+    public ContactList Contacts => contacts;
+
+    public FirstContact FirstContact => firstContact;
+
+    /// <summary>Cancelled when the router is disposed.</summary>
     public CancellationToken Closed => _closed.Token;
 
     /// <summary>Returns the broker's connection. Concurrent callers share one attempt to open it.</summary>
     /// <exception cref="ConnectionLostException">The connection could not be opened.</exception>
-    public Task<KafkaConnection> GetAsync(BrokerAddress address)
+    public Task<KafkaConnection> ConnectAsync(BrokerAddress address)
     {
         if (_connections.TryGetValue(address, out var pooled) && IsBroken(pooled.Value))
         {
