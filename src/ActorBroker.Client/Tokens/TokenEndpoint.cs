@@ -131,7 +131,7 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
     {
         try
         {
-            return Authorities is null ? null : TransportSecurity.TrustOnly(Authorities);
+            return TransportSecurity.TrustOnly(Authorities);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException)
         {

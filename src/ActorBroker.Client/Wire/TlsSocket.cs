@@ -71,11 +71,7 @@ internal sealed class TlsSocket : IBrokerSocket
     public static SslClientAuthenticationOptions OptionsFor(string host, ClientSecurity security)
     {
         var options = new SslClientAuthenticationOptions { TargetHost = host };
-        if (security.Authorities is { } file)
-        {
-            options.CertificateChainPolicy = TransportSecurity.TrustOnly(file);
-        }
-
+        options.CertificateChainPolicy = TransportSecurity.TrustOnly(security.Authorities);
         if (security.Certificate is { } certificate)
         {
             var others = new X509Certificate2Collection();

@@ -49,11 +49,7 @@ internal sealed partial class ServerAddress
         return (_, certificate, presented, errors) =>
         {
             if (certificate is not X509Certificate2 leaf || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != 0) return false;
-            using var chain = new X509Chain();
-            chain.ChainPolicy = presented?.ChainPolicy.Clone() ?? new();
-            (chain.ChainPolicy.TrustMode, chain.ChainPolicy.RevocationMode) =
-                (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck);
-            chain.ChainPolicy.CustomTrustStore.AddRange(trusted);
+            using var chain = new X509Chain { ChainPolicy = TransportSecurity.TrustOnly(trusted, presented?.ChainPolicy.Clone() ?? new()) };
             return chain.Build(leaf);
         };
     }

@@ -39,13 +39,8 @@ internal sealed record CertificateFiles(
     /// <summary>A policy that downloads nothing, because the URLs in a remote certificate are untrusted.</summary>
     public static X509ChainPolicy PolicyFor(X509Certificate2Collection authorities)
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = authorities.Count == 0 ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(authorities);
+        var policy = TransportSecurity.TrustOnly(authorities, new() { DisableCertificateDownloads = true });
+        if (authorities.Count == 0) policy.TrustMode = X509ChainTrustMode.System;
         return policy;
     }
 
