@@ -45,7 +45,7 @@ internal sealed class RegistryApi : IDisposable
         var (token, findClient) = (options.Token, options.FindClient);
         var bearer = new BearerHandler(
             url => token ?? findClient?.Invoke()?.Settings.Security.TokenFor(url),
-            handler ?? new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) });
+            handler ?? HttpHandlers.Create(followsRedirects: true));
         _http = new HttpClient(bearer, disposeHandler: handler is null);
 
         // A registry that accepts connections and never responds must leave time for the others.

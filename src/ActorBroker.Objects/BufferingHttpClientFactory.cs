@@ -26,8 +26,8 @@ internal sealed class BufferingHttpClientFactory : HttpClientFactory, IDisposabl
     public void Dispose() => _client.Dispose();
 
     /// <summary>Leaves redirects to the SDK, which has to sign them.</summary>
-    private sealed class BufferingHandler(BufferingHttpClientFactory owner) : DelegatingHandler(
-        new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
+    private sealed class BufferingHandler(BufferingHttpClientFactory owner)
+        : DelegatingHandler(HttpHandlers.Create(followsRedirects: false))
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {

@@ -147,17 +147,13 @@ internal static class RegistryAccess
 
     private static SocketsHttpHandler Handler(string? authorities)
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        if (authorities is null) return handler;
         try
         {
-            handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(authorities);
+            return HttpHandlers.Create(followsRedirects: false, TransportSecurity.TrustOnly(authorities), renewsConnections: false);
         }
         catch (CryptographicException cause)
         {
             throw new CliException($"the certificates in {authorities} (ssl.ca.location) cannot be read: {cause.Message}", cause);
         }
-
-        return handler;
     }
 }

@@ -59,8 +59,7 @@ internal sealed record TokenEndpoint(Uri Url, string ClientId, string Secret, st
     /// <exception cref="TokenException">The provider is unreachable, or has refused.</exception>
     public async Task<(string Token, TimeSpan Lifetime)> RequestAsync()
     {
-        // A redirect would send the request to a host that the settings do not name.
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = ReadPolicy() } };
+        using var handler = HttpHandlers.Create(followsRedirects: false, ReadPolicy());
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ByteSizes.MiB };
         var response = await SendAsync(http).ConfigureAwait(false);
         using var message = response.HttpResponse;

@@ -139,18 +139,8 @@ internal sealed class RetryingHttpClient : IDisposable
 
     private HttpClient Connect()
     {
-        var handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,    // a redirect would send the headers to another host
-            UseCookies = false,
-            AutomaticDecompression = DecompressionMethods.All,
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        };
-        if (_authorities is not null)
-        {
-            handler.SslOptions.CertificateChainPolicy = TransportSecurity.TrustOnly(_authorities);
-        }
-
+        var handler = HttpHandlers.Create(followsRedirects: false, TransportSecurity.TrustOnly(_authorities));
+        (handler.UseCookies, handler.AutomaticDecompression) = (false, DecompressionMethods.All);
         return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 }

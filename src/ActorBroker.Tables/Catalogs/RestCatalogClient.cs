@@ -35,12 +35,11 @@ internal sealed class RestCatalogClient(RestCatalogOptions options) : IDisposabl
     private const int ResponseBytesMax = 32 * ByteSizes.MiB, MessageLengthMax = 300;
     private const HttpStatusCode TokenExpired = (HttpStatusCode)419;
     private readonly string _root = $"{options.Url.AbsoluteUri.TrimEnd('/')}/v1/";
-    private readonly HttpClient _http =
-        new(new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
-        {
-            Timeout = TimeSpan.FromSeconds(30),
-            MaxResponseContentBufferSize = ResponseBytesMax,
-        };
+    private readonly HttpClient _http = new(HttpHandlers.Create(followsRedirects: false))
+    {
+        Timeout = TimeSpan.FromSeconds(30),
+        MaxResponseContentBufferSize = ResponseBytesMax,
+    };
 
     private volatile string? _token = options.Token;
     private volatile string? _prefix;

@@ -13,11 +13,8 @@ internal static class TokenKeySource
     public static HttpClient CreateClient(TokenSettings settings)
     {
         var policy = settings.Authorities is { } file ? CertificateFiles.PolicyFor(CertificateFiles.ReadAuthorities(file)) : null;
-        return new HttpClient(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = policy } })
-        {
-            Timeout = Timeout,
-            MaxResponseContentBufferSize = BytesMax,
-        };
+        var handler = HttpHandlers.Create(followsRedirects: true, policy, renewsConnections: false);
+        return new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = BytesMax };
     }
 
     public static async Task<string> ReadAsync(TokenSettings settings)
