@@ -128,6 +128,26 @@ public sealed class LimitTests
         Assert.Equal(1000, response.Pauses.Count);
     }
 
+    [Fact]
+    public void Preflights_that_declare_large_bodies_pause_no_other_preflight()
+    {
+        var (clock, flood, visitor) = (new FakeTimeProvider(), new ResponseCallbacks(), new ResponseCallbacks());
+        var throttle = new RequestThrottle(requestsPerSecond: 2000, clock) { LargeBodies = new(requestsPerSecond: 1000, clock) };
+
+        for (var request = 0; request < 30; request++) throttle.Count(Preflight(flood, contentLength: 4_000_000));
+        throttle.Count(Preflight(visitor, contentLength: null));
+
+        Assert.NotEmpty(flood.Pauses);
+        Assert.Empty(visitor.Pauses);
+
+        static DefaultHttpContext Preflight(ResponseCallbacks response, long? contentLength)
+        {
+            var http = new DefaultHttpContext { Request = { ContentLength = contentLength } };
+            http.Features.Set<IHttpResponseFeature>(response);
+            return http;
+        }
+    }
+
     private static async Task<IngestNode> StartAsync(string settings)
     {
         var node = await IngestNode.StartAsync($"{Key}\n{settings}");

@@ -20,11 +20,12 @@ internal sealed class IngestRoutes
     private readonly Dictionary<string, RequestDelegate> _routes = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Apart from the refusals, so that a flood of those does not delay the preflights of visitors.</summary>
-    private readonly RequestThrottle _keyless = new(requestsPerSecond: 2000, TimeProvider.System);
+    private readonly RequestThrottle _keyless;
 
     public IngestRoutes(IngestPipeline pipeline)
     {
         _pipeline = pipeline;
+        _keyless = new(requestsPerSecond: 2000, TimeProvider.System) { LargeBodies = pipeline.Refusals };
         foreach (var type in (string?[])["track", "page", "screen", "identify", "group", "alias", null])
         {
             var name = type ?? "batch";

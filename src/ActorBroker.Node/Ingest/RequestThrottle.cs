@@ -15,11 +15,21 @@ internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
 
     private readonly RateBudget _budget = new(requestsPerSecond);
 
+    /// <summary>Counts the requests with a large body instead. Any client can declare one without sending it, so such a request must not
+    /// use up a budget that legitimate clients share.</summary>
+    public RequestThrottle? LargeBodies { get; init; }
+
     /// <summary>The response leaves at once, and its connection then pauses. A proxy would give that connection to another client, so its
     /// request pauses instead.</summary>
     /// <param name="decompressedBytes">The size of the body, if it was read.</param>
     public void Count(HttpContext http, long decompressedBytes = 0)
     {
+        if (LargeBodies is not null && http.Request.ContentLength > BytesPerRequest)
+        {
+            LargeBodies.Count(http, decompressedBytes);
+            return;
+        }
+
         var now = clock.GetElapsedTime(0);
         var pause = TimeSpan.FromTicks(Math.Min(_budget.DebtAt(now).Ticks, PauseMax.Ticks));
         var bodyBytes = Math.Min(Math.Max(decompressedBytes, http.Request.ContentLength ?? 0), 4 * ByteSizes.MiB);
