@@ -82,7 +82,7 @@ jobs:
           zip -qr "actorbroker-${GITHUB_REF_NAME#v}-packages.zip" packages
           if ! gh release view "$GITHUB_REF_NAME"; then
             gh release create "$GITHUB_REF_NAME" --verify-tag --draft --title "ActorBroker ${GITHUB_REF_NAME#v}" \
-              --notes 'docs/deployment.md describes these files, and docs/upgrading.md lists the changes.'
+              --notes 'docs/deployment.md describes these files, and docs/upgrade-notes.md says what an upgrade needs.'
           fi
           gh release upload "$GITHUB_REF_NAME" --clobber actorbroker[-_]* SHA256SUMS
 
