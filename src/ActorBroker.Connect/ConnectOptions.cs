@@ -33,6 +33,7 @@ public sealed record ConnectOptions
         {
             ["postgres"] = context => new Postgres.PostgresSource(context),
             ["mysql"] = context => new MySql.MySqlSource(context),
+            [Scan.ScanSource.Kind] = context => new Scan.ScanSource(context, ImmutableDictionary<string, ScanDriver>.Empty),
             ["sql"] = context => new Sql.SqlSink(context),
             ["mongodb"] = context => new MongoDb.MongoSource(context),
             ["mongodb-sink"] = context => new Stores.StoreSink(new MongoDb.MongoStore(context), context.Clock),
@@ -51,7 +52,25 @@ public sealed record ConnectOptions
     /// <summary>Opens the version of a table that a metadata URL names. Null if the worker has no object store.</summary>
     internal Func<string, CancellationToken, Task<ITableContent>>? OpenTable { get; init; }
 
+    private ImmutableDictionary<string, ScanDriver> ScanDrivers { get; init; } = [];
+
     /// <summary>Registers a custom connector kind.</summary>
     public ConnectOptions WithKind(string kind, Func<ConnectorContext, Connector> create) =>
         this with { Kinds = Kinds.SetItem(kind, create) };
+
+    /// <summary>Lets connectors of the kind <c>scan</c> read another database. Their setting <c>from</c> is the prefix, a colon and the
+    /// driver's connection string.</summary>
+    /// <param name="prefix">From 1 to 40 lower-case letters, digits and hyphens, like <c>oracle</c>.</param>
+    /// <exception cref="ArgumentException">The prefix is invalid.</exception>
+    public ConnectOptions WithScanDriver(string prefix, ScanDriver driver)
+    {
+        ArgumentNullException.ThrowIfNull(driver);
+        if (!Scan.ScanEngines.IsPrefix(prefix))
+        {
+            throw new ArgumentException($"the prefix {prefix} is not 1 to 40 lower-case letters, digits and hyphens", nameof(prefix));
+        }
+
+        var drivers = ScanDrivers.SetItem(prefix, driver);
+        return (this with { ScanDrivers = drivers }).WithKind(Scan.ScanSource.Kind, context => new Scan.ScanSource(context, drivers));
+    }
 }

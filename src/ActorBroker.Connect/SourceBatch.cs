@@ -26,6 +26,9 @@ public sealed class SourceBatch
     /// <summary>One for each of <see cref="Records"/>.</summary>
     internal List<RecordDetails> Details { get; } = [];
 
+    /// <summary>Records for the source's <see cref="SourceConnector.StateTopic"/>. They skip transforms, and are not counted.</summary>
+    internal List<ProducerRecord<byte[], byte[]>> StateRecords { get; } = [];
+
     /// <summary>The batch only stores <see cref="Running.SourceResources"/>, and does not report the connector as running.</summary>
     internal bool IsResourcesOnly { get; init; }
 

@@ -22,6 +22,10 @@ public abstract class SourceConnector : Connector
     /// offsets (its lineage); each reset starts a set with a new ID. Null outside a worker.</summary>
     internal Func<string, CancellationToken, Task<IReadOnlyDictionary<string, string>>>? ReadOffsetsOf { get; set; }
 
+    /// <summary>Names the internal topic that the source may create for state that is too large for its offsets. The topic outlasts a
+    /// reset. Null outside a worker.</summary>
+    internal string? StateTopic { get; set; }
+
     /// <summary>Reads from the given source offsets until cancelled. A batch is committed before the next is requested.</summary>
     /// <remarks>The connector counts as running from its first batch, so emit an empty one once the source is validated.</remarks>
     /// <param name="positions">The committed source offsets; empty on the first run.</param>

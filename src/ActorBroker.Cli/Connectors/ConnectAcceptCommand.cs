@@ -11,7 +11,8 @@ internal static class ConnectAcceptCommand
     {
         var name = new Argument<string>("NAME") { Description = "Name of the connector." };
         var table = new Argument<string?>("TABLE") { Description = "Only this table, or a sink's topic.", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Command("accept", "End the alarms about known losses, without repairing the copy.")
+        var command = new Command(
+            "accept", "End the alarms about known losses without repairing the copy, or let a scan's mass delete through.")
         {
             name, table, ConnectorAdmin.Set,
         };
@@ -26,13 +27,16 @@ internal static class ConnectAcceptCommand
                 : losses.ContainsKey(KnownLosses.Stop) ? [KnownLosses.SubjectOf(KnownLosses.Stop)]
                 : null;
             var chosen = losses.Where(loss => subjects?.Contains(KnownLosses.SubjectOf(loss.Key)) != false).ToDictionary();
+            var isDeletion = chosen.Keys.All(KnownLosses.IsHeld);
+            chosen = chosen.Where(loss => KnownLosses.IsHeld(loss.Key) == isDeletion).ToDictionary();
             var others = SubjectsOf(losses.Keys.Except(chosen.Keys));
             if (chosen.Count == 0)
             {
                 throw new CliException($"{connector} has no known loss{(losses.Count == 0 ? "" : $" of {only}, only of {others}")}");
             }
 
-            await context.Io.Error.WriteLineAsync($"accepting that these copies may differ: {SubjectsOf(chosen.Keys)}");
+            var what = isDeletion ? "publishing the deletes of" : "accepting that these copies may differ:";
+            await context.Io.Error.WriteLineAsync($"{what} {SubjectsOf(chosen.Keys)}");
             if (others.Length > 0) await context.Io.Error.WriteLineAsync($"these keep their known losses: {others}");
             await admin.ChangeAsync(connector, chosen);
         });

@@ -64,9 +64,9 @@ internal static class ConnectCommand
         {
             var admin = await ConnectorAdmin.OpenAsync(context);
             var connector = await admin.FindAsync(context.Get(name));
-            if (connector.Kind is not ("postgres" or "mysql" or "mongodb"))
+            if (!InternalNames.IsDatabaseSource(connector.Kind))
             {
-                throw new CliException($"{connector} takes no snapshots: only postgres, mysql and mongodb connectors do");
+                throw new CliException($"{connector} takes no snapshots: only postgres, mysql, mongodb and scan connectors do");
             }
 
             if (connector.Goal != ConnectorGoal.Run) throw new CliException($"{connector} is not running: resume it first");

@@ -40,10 +40,24 @@ internal static class ConnectCreateCommand
         Outbox,
     ];
 
+    private static readonly (string, string)[] ScanOptions =
+    [
+        ("tables", "Tables and views, such as orders,sales.items or 'sales.*'. Required without --set query.NAME=SQL."),
+        ("key", "The unique columns of views, queries and tables without a primary key."),
+        ("cursor", "An indexed column that grows with each change, such as updated_at. It finds changes between full scans."),
+        Encoding,
+    ];
+
     public static Command[] All(CliIo io) =>
     [
         Kind(io, "postgres", "Capture changes (CDC) from PostgreSQL into the topics NAME.SCHEMA.TABLE.", [Database, .. PostgresOptions]),
         Kind(io, "mysql", "Capture changes (CDC) from MariaDB or MySQL into the topics NAME.DATABASE.TABLE.", [Database, .. MySqlOptions]),
+        Kind(io, "scan", "Capture changes from any SQL database into the topics NAME.TABLE, by comparing its rows with plain SELECT.",
+        [
+            ("from", "sqlite:FILE; PostgreSQL's 'Host=db;Database=shop;Username=me'; or a connection string after mariadb:, mysql: or the "
+                + "prefix of your own worker, such as oracle: or sqlserver:."),
+            .. ScanOptions,
+        ]),
         Kind(
             io, "files", "Read CSV, JSON lines or logs into a topic.",
             ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
@@ -73,7 +87,7 @@ internal static class ConnectCreateCommand
         var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}")
         {
             Description = each.Help,
-            Required = each != TopicsOrAll && !PostgresOptions.Contains(each) && !MySqlOptions.Contains(each),
+            Required = each != TopicsOrAll && !PostgresOptions.Concat(MySqlOptions).Concat(ScanOptions).Contains(each),
         });
         if (kind == "mongodb") options["tables"].Aliases.Add("--collections");
         var command = new Command(kind, help);

@@ -5,6 +5,7 @@ using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Scan;
 
 namespace ActorBroker.Cli.Connectors;
 
@@ -37,6 +38,8 @@ internal static class ConnectStatusCommand
                 errors.AddRange(
                     new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
                 if (status?.Lag?.Waiting is { } waiting) errors.Add($"{connector.Name}: {waiting}");
+                if (connector.Kind != ScanSource.Kind || context.Get(name) is null) continue;
+                errors.InsertRange(0, DescribeTables(await admin.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation), all[^1]));
             }
 
             context.List(table, all, json => json);
@@ -67,4 +70,16 @@ internal static class ConnectStatusCommand
         ["alarm"] = status?.Lag?.Alarm,
         ["waiting"] = status?.Lag?.Waiting,
     };
+
+    /// <summary>Adds a scan's tables to its JSON, and returns a line for each.</summary>
+    private static IEnumerable<string> DescribeTables(IReadOnlyDictionary<string, string> offsets, JsonObject status)
+    {
+        var tables = offsets.Where(each => each.Key.StartsWith(ScanPosition.Prefix, StringComparison.Ordinal))
+            .Select(each => (Name: each.Key[ScanPosition.Prefix.Length..], At: ScanPosition.Parse(each.Value)))
+            .OrderBy(each => each.Name, StringComparer.Ordinal).ToList();
+        status["tables"] = new JsonArray(
+            [.. tables.Select(each => new JsonObject { ["table"] = each.Name, ["rows"] = each.At.Rows, ["repaired"] = each.At.Repaired })]);
+        return tables.Select(each => $"{each.Name}: {MessageFormat.Count(each.At.Rows, "row")}"
+            + (each.At.Repaired == 0 ? "" : $"; scans found {MessageFormat.Count(each.At.Repaired, "change")} that the cursor missed"));
+    }
 }

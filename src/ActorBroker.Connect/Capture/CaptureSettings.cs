@@ -7,11 +7,11 @@ internal class CaptureSettings
 {
     public const string DefaultEncoding = "json";
 
-    /// <param name="example">A value of the setting <c>tables</c>.</param>
-    public CaptureSettings(ConnectorSettings settings, string example, bool snapshotsByDefault = true)
+    /// <param name="example">A value of the setting <c>tables</c>; null if the source itself checks that it has something to read.</param>
+    public CaptureSettings(ConnectorSettings settings, string? example, bool snapshotsByDefault = true)
     {
         (Outbox, OutboxRouter) = (settings.OptionalText("outbox"), new(settings));
-        Tables = settings.List("tables", Outbox is null ? $"the tables to capture, like {example}" : null);
+        Tables = settings.List("tables", Outbox is null && example is not null ? $"the tables to capture, like {example}" : null);
         SnapshotsFirst = settings.Choice("snapshot", snapshotsByDefault ? ["initial", "never"] : ["never", "initial"]) == "initial";
         string[] reactions = SnapshotsFirst ? ["snapshot", "go-on"] : ["go-on", "snapshot"];
         RepeatsSnapshots = settings.Choice("on-schema-change", reactions) == "snapshot";

@@ -9,7 +9,11 @@ namespace ActorBroker.Connect.Capture;
 /// <summary>A row of a database, for a comparison.</summary>
 /// <param name="Values">As a snapshot reads them.</param>
 /// <param name="Originals">The same without any conversion by the connector: plain text, or JSON for a nested value.</param>
-internal readonly record struct DatabaseRow(string?[] Values, string?[] Originals);
+internal readonly record struct DatabaseRow(string?[] Values, string?[] Originals)
+{
+    /// <summary>The row has changed during the comparison, so only its key counts.</summary>
+    public bool IsChanging { get; init; }
+}
 
 /// <summary>Gives the originals of a row the names that they have in its topic, and leaves out those that a field rule changes.</summary>
 internal sealed class OriginalValues(ChangeCapture capture, SourceTable table)

@@ -41,8 +41,9 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     {
         foreach (var table in tables)
         {
-            Raise(table, cause, because, $"the copies of {table.Schema}.* may differ, because {because}: "
-                + $"{KnownLosses.SnapshotCommand(connector, $"{table.Schema}.*")} truncates them and reads them again");
+            var (all, pattern) = table.Schema.Length == 0 ? ("all tables", "*") : ($"{table.Schema}.*", $"{table.Schema}.*");
+            Raise(table, cause, because, $"the copies of {all} may differ, because {because}: "
+                + $"{KnownLosses.SnapshotCommand(connector, pattern)} truncates them and reads them again");
         }
     }
 
@@ -75,7 +76,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
         + "if the field never changes, set moved-rows=keep";
 
     /// <summary>Whether a requested snapshot must begin with a truncate event.</summary>
-    public bool HasLoss(SourceTable table) => LossesOf(table).Count > 0;
+    public bool HasLoss(SourceTable table) => LossesOf(table).Exists(name => !KnownLosses.IsHeld(name));
 
     public bool HasDroppedPartition(SourceTable table) => progress[Partition + table] is not null;
 

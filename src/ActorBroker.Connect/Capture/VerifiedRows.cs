@@ -31,8 +31,9 @@ internal sealed class VerifiedRows(
     public async Task ReadDatabaseAsync(IAsyncEnumerable<DatabaseRow> rows, CancellationToken ct)
     {
         var (headers, count) = (capture.History.Adopt(table), 0L);
-        await foreach (var (values, originals) in rows.WithCancellation(ct))
+        await foreach (var read in rows.WithCancellation(ct))
         {
+            var (values, originals) = read;
             count++;
             if (context.IsReportDue) await context.ReportAsync($"{table}: read {MessageFormat.Count(count, "row")}", ct);
 
@@ -44,10 +45,17 @@ internal sealed class VerifiedRows(
             {
                 TypedKey = details.Key,
                 TypedValue = details.Value,
+                IsRouted = read.IsChanging,
             };
             transforms.Apply(ref record);
             if (record.IsDropped) continue;
             var content = DecodedRecord.Of(record.Key, record.TypedKey, record.Value, record.TypedValue);
+            if (read.IsChanging)
+            {
+                comparison.Add(new(KeyOf(content.Key), IsSource: false, RowOperation.InFlight, []));
+                continue;
+            }
+
             _types ??= content.ValueType is not null ? content.ColumnTypes(!capture.Settings.OmitsEnvelope)
                 : ChangeColumns.Read(headers)!.Columns.ToDictionary(column => column.Name, column => column.Type!);
             var value = Row.Of(content, record.Headers);

@@ -113,7 +113,11 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
 
             await using var connector = create(
                 new ConnectorContext(description.Name, description.OffsetsId, settings, workerContext.Client, workerContext.Options.Clock));
-            if (connector is SourceConnector source) source.ReadOffsetsOf = ReadOffsetsAsync;
+            if (connector is SourceConnector source)
+            {
+                (source.ReadOffsetsOf, source.StateTopic) = (ReadOffsetsAsync, $"{workerContext.Catalog.GroupId}.state.{description.Name}");
+            }
+
             if (connector is SelfRunningConnector selfRunning) selfRunning.Worker = workerContext;
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
             settings.RefuseUnknown();

@@ -75,7 +75,9 @@ internal sealed class SourceRun(
             foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
             inherited.Clear();
             await written.StoreAsync(ct);
-            await transactions.CommitAsync(_records, batch.Rejections, batch.Positions, _records.Count + batch.RecordsWrittenDirectly, ct);
+            var count = _records.Count + batch.RecordsWrittenDirectly;
+            _records.AddRange(batch.StateRecords);
+            await transactions.CommitAsync(_records, batch.Rejections, batch.Positions, count, ct);
             _records.Clear();
             _problems.Clear();
         }

@@ -88,7 +88,7 @@ internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
 
     public override Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
 
-    private static bool MayWrite(ConnectorDescription connector, string topic) => connector.Kind is "postgres" or "mysql" or "mongodb"
+    private static bool MayWrite(ConnectorDescription connector, string topic) => InternalNames.IsDatabaseSource(connector.Kind)
         && (topic.StartsWith($"{connector.Name}.", StringComparison.Ordinal)
             || connector.Settings.Keys.Any(name => name.StartsWith("route", StringComparison.Ordinal)));
 

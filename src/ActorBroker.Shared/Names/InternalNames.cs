@@ -41,5 +41,8 @@ internal static class InternalNames
     /// <summary>The topic of a worker group's connector descriptions, created with its first connector.</summary>
     public static string ConnectorDescriptionsOf(string group) => $"{ConnectPrefix}{group}.descriptions";
 
+    /// <summary>Whether a kind of connector copies a database's tables as change events, and so takes snapshots.</summary>
+    public static bool IsDatabaseSource(string kind) => kind is "postgres" or "mysql" or "mongodb" or "scan";
+
     public static bool HasPrefix(string topic) => topic.StartsWith(Prefix, StringComparison.Ordinal);
 }

@@ -112,7 +112,7 @@ internal sealed class ConnectorRestorePlanner(
                 + (kind is "elasticsearch" or "opensearch" ? ". If they lack some, fill a new index: versions are offsets" : "");
         }
 
-        if (kind is "postgres" or "mysql" or "mongodb" && description["settings"] is JsonObject settings)
+        if (InternalNames.IsDatabaseSource(kind) && description["settings"] is JsonObject settings)
         {
             settings["truncate-first"] = "on";
             return $"it {(kind == "postgres" ? "replaces its slot and " : "")}starts as after a reset, with truncate-first=on. "

@@ -34,7 +34,7 @@ public static class Layers
             "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] =
             ["Codecs", "Columnar", "Text", "Running", "Verification", "Capture", "Files", "Http", "Postgres", "MySql", "Lake", "Mirror",
-                "Search", "Sql", "Stores", "Redis", "MongoDb", "Testing"],
+                "Search", "Sql", "Stores", "Redis", "MongoDb", "Scan", "Testing"],
         ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs", "Validation"],
         ["ActorBroker.Persistence"] = ["Storage", "Journal", "Snapshots", "Queries", "Import"],
         ["ActorBroker.Tables"] = ["Catalogs"],

@@ -1,0 +1,130 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>A piece of work, after which its changes are committed.</summary>
+/// <param name="Rows">What it counts for the throttle.</param>
+/// <param name="HoldsConnection">A statement is still open, so the same work must continue.</param>
+internal readonly record struct ScanStep(int Rows, bool HoldsConnection = false);
+
+/// <summary>One scan of a table: publishes the rows that differ, and then the deletion of the keys that are gone. A scan that fails
+/// never gets to its deletes.</summary>
+/// <param name="cursor">Null if the rows that the cursor has missed are not counted.</param>
+internal sealed class FullScan(
+    ChangeCapture capture, ScanSettings settings, TableReader reader, RowPublisher publisher, CursorWindow? cursor)
+{
+    /// <summary>In a table of a few rows, most of them are deleted on any day.</summary>
+    private const int HeldDeletesMin = 10;
+    private readonly ScannedTable _table = publisher.Table!;
+    private readonly List<byte[]> _repeated = [];
+
+    /// <summary>Why the topic cannot equal the table, although the scan went through; or null.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>Whether it has read the whole table.</summary>
+    public bool HasReadAll { get; private set; }
+
+    /// <param name="confirmsPrevious">The previous scan has read the whole table, but failed to look keys up, as when an old key no
+    /// longer fits its column. This scan replaces those lookups.</param>
+    public async IAsyncEnumerable<ScanStep> RunAsync(bool confirmsPrevious, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var rowsBefore = publisher.Rows.Count;
+        publisher.Rows.BeginScan(keepsSeen: confirmsPrevious);
+        await foreach (var chunk in reader.ReadAllAsync(ct))
+        {
+            chunk.Rows.ForEach(Compare);
+            yield return new(chunk.Rows.Count, HoldsConnection: !chunk.IsLast);
+        }
+
+        HasReadAll = true;
+        await foreach (var step in LookUpAsync(_repeated, ct)) yield return step;
+        var hasWork = MayDelete(rowsBefore) && (publisher.Rows.UnseenCount > 0 || publisher.Rows.HasObsolete);
+        for (byte[]? after = hasWork ? [] : null; after is not null;)
+        {
+            // A database may miss a row that moves during a scan, so each key is looked up before its deletion is published.
+            var unseen = publisher.Rows.NextUnseen(ref after, settings.RangeRows);
+            List<byte[]> candidates = confirmsPrevious ? [] : [.. unseen.Where(each => !each.IsObsolete).Select(each => each.Key)];
+            await foreach (var step in LookUpAsync(candidates, ct)) yield return step;
+            foreach (var (key, isObsolete) in unseen) publisher.DeleteUnseen(key, isObsolete);
+            yield return new(Rows: 0);
+        }
+
+        if (publisher.Rows.UnseenCount == 0) publisher.Position = publisher.Position with { Held = 0, HeldOf = 0 };
+        capture.Progress[_table.Source] = capture.Progress[_table.Source] with { IsDone = true };
+    }
+
+    private void Compare(string?[] row)
+    {
+        var key = publisher.Hasher.KeyOf(row);
+        if (key.IsEmpty)
+        {
+            Problem ??= $"{_table} has rows with NULL in the key {_table.KeyNames}: correct them, or choose other columns with "
+                + $"the setting key.{_table}";
+            return;
+        }
+
+        var verdict = publisher.Publish(row, key, isScan: true);
+        if (verdict == RowVerdict.Repeated && _repeated.Count < reader.Statements.KeysPerLookup) _repeated.Add(key.ToArray());
+        if (verdict is RowVerdict.New or RowVerdict.Changed && cursor?.Misses(row[_table.CursorIndex]) == true)
+        {
+            publisher.Position = publisher.Position with { Repaired = publisher.Position.Repaired + 1 };
+        }
+    }
+
+    /// <summary>Publishes the rows that have these keys now, and so marks them as seen.</summary>
+    private async IAsyncEnumerable<ScanStep> LookUpAsync(List<byte[]> keys, [EnumeratorCancellation] CancellationToken ct)
+    {
+        foreach (var group in keys.Chunk(reader.Statements.KeysPerLookup))
+        {
+            HashSet<string> found = [];
+            await foreach (var chunk in reader.ReadAsync(reader.Statements.Lookup([.. group.Select(key => RowHasher.PartsOf(key))]), ct))
+            {
+                PublishUnique(chunk.Rows, found);
+                yield return new(chunk.IsLast ? Math.Max(group.Length, chunk.Rows.Count) : chunk.Rows.Count, !chunk.IsLast);
+            }
+        }
+    }
+
+    /// <summary>The rows of a key that is not unique are left alone, because they would replace each other with every scan.</summary>
+    private void PublishUnique(List<string?[]> rows, HashSet<string> found)
+    {
+        foreach (var same in rows.GroupBy(row => Convert.ToHexString(publisher.Hasher.KeyOf(row))).Where(same => same.Key.Length > 0))
+        {
+            var row = same.First();
+            if (found.Add(same.Key) && same.Count() == 1)
+            {
+                publisher.Publish(row, publisher.Hasher.KeyOf(row), isScan: false);
+                continue;
+            }
+
+            var values = MessageFormat.Shorten(string.Join(", ", _table.KeyIndexes.Select(place => row[place])), 100);
+            Problem ??= $"{_table} has several rows with {values} in the key {_table.KeyNames}, and its topic has only one of them: "
+                + $"name unique columns in the setting key.{_table}";
+        }
+    }
+
+    /// <summary>Holds the deletes back if they are too many. <c>connect accept</c> removes the alarm and leaves their count, which tells
+    /// the next scan how many the operator has accepted.</summary>
+    private bool MayDelete(long rowsBefore)
+    {
+        var (position, alarm) = (publisher.Position, KnownLosses.NameOf(KnownLosses.HeldDeletes, $"{_table}"));
+        var (missing, isHeld) = (publisher.Rows.UnseenCount, capture.Progress[alarm] is not null);
+
+        // Rows that were inserted while the deletes waited must not make those look harmless.
+        var total = isHeld ? Math.Max(missing, Math.Min(rowsBefore, position.HeldOf)) : Math.Max(missing, rowsBefore);
+        var accepted = isHeld ? 0 : position.Held;
+        var excess = missing - accepted;
+        if (excess < HeldDeletesMin || excess * 100 <= (total - accepted) * settings.DeletesMaxPercent)
+        {
+            capture.Progress[alarm] = null;
+            return true;
+        }
+
+        publisher.Position = position with { Held = missing, HeldOf = total };
+        capture.Progress[alarm] = $"{_table} lacks {missing} of its {total} rows, so their deletes wait, in case that is a mistake. "
+            + $"To publish them, run {KnownLosses.AcceptCommand(capture.Context.Name, $"{_table}")}, or set deletes-max-percent=100";
+        return false;
+    }
+}

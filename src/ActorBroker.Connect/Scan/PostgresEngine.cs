@@ -1,0 +1,55 @@
+using System.Data.Common;
+using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Postgres;
+using ActorBroker.Connect.Rows;
+using Npgsql;
+using NpgsqlTypes;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>Reads and sends all values in the server's text, so every type works, as a key too. Types that are not built in stay
+/// text.</summary>
+internal sealed class PostgresEngine(ConnectorContext context) : ScanEngine(Preset, AddressOf(context))
+{
+    private static readonly ScanDriver Preset = new(NpgsqlFactory.Instance) { ParameterMarker = '$' };
+
+    public override void Prepare(DbCommand command) => ((NpgsqlCommand)command).AllResultTypesAreUnknown = true;
+
+    public override string Fold(string name) => string.Concat(name.Select(each => char.IsAscii(each) ? char.ToLowerInvariant(each) : each));
+
+    public override string TypeNameOf(DbDataReader reader, int ordinal) => $"{((NpgsqlDataReader)reader).GetDataTypeOID(ordinal)}";
+
+    public override string? TextOf(DbDataReader reader, int ordinal, DataKind kind) =>
+        reader.IsDBNull(ordinal) ? null : reader.GetString(ordinal);
+
+    public override void Bind(DbParameter parameter, ScanColumn column, string text) =>
+        (((NpgsqlParameter)parameter).NpgsqlDbType, parameter.Value) = (NpgsqlDbType.Unknown, text);
+
+    public override Task<(string[] Columns, string? Leading)> PrimaryKeyAsync(
+        ScanConnection connection, Relation relation, CancellationToken ct) => ReadKeyAsync(connection, """
+        SELECT a.attname FROM pg_index i JOIN unnest(i.indkey) WITH ORDINALITY k (number, place) ON k.place <= i.indnkeyatts
+        JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.number
+        WHERE i.indrelid = $1::regclass AND i.indisprimary ORDER BY k.place
+        """, [ScanStatements.FromOf(Driver, relation)], ct);
+
+    /// <summary>A partition is read through its table.</summary>
+    public override Task<List<ListedTable>> ListAsync(ScanConnection connection, CancellationToken ct) => ReadTablesAsync(connection, """
+        SELECT n.nspname, c.relname, current_schema() FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+        WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^(pg_|information_schema$)'
+        """, ct);
+
+    protected override ColumnType? TypeOf(DbDataReader reader, int ordinal, Func<(int Precision, int Scale)> digits)
+    {
+        var id = ((NpgsqlDataReader)reader).GetDataTypeOID(ordinal);
+        if (id != BuiltInTypes.Numeric) return BuiltInTypes.Find(id, modifier: -1, hasBinaryDecimals: false) ?? ColumnType.Text;
+        var (precision, scale) = digits();
+        return ScanValues.TypeOf(typeof(decimal), precision, scale);
+    }
+
+    private static string AddressOf(ConnectorContext context)
+    {
+        var address = new NpgsqlConnectionStringBuilder(Database.AddressOf(context, ScanEngines.Setting));
+        address.Options += " -c default_transaction_read_only=on";
+        return address.ConnectionString;
+    }
+}

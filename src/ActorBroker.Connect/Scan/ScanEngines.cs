@@ -1,0 +1,79 @@
+using System.Data.Common;
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>Chooses the engine by the prefix of the setting <c>from</c>.</summary>
+internal static partial class ScanEngines
+{
+    public const string Setting = "from";
+
+    /// <param name="drivers">By their prefixes.</param>
+    public static ScanEngine Of(ConnectorContext context, IReadOnlyDictionary<string, ScanDriver> drivers)
+    {
+        var from = context.Settings.Text(
+            Setting, "the database: sqlite:FILE, PostgreSQL's like 'Host=db;Database=shop;Username=me', or that after mysql: or mariadb:");
+        var prefix = Prefix().Match(from).Groups[1].Value;
+        return prefix switch
+        {
+            _ when drivers.TryGetValue(prefix, out var driver) => new(driver, AddressOf(context.Settings, $"{prefix}:", driver.Factory)),
+            "" => new PostgresEngine(context),
+            "mysql" or "mariadb" => new MySqlEngine(context, $"{prefix}:"),
+            "sqlite" => new SqliteEngine(context.Settings.AllowedPath(from["sqlite:".Length..])),
+            _ => throw new ConnectorException(
+                $"this worker has no driver for {prefix}:, only for {string.Join(", ", drivers.Keys.Order().Select(each => $"{each}:")
+                    .Concat(["sqlite:", "mysql:", "mariadb:"]))} and PostgreSQL, whose connection string has no prefix. "
+                + "For any other database, create a worker with `dotnet new actorbroker-scan-worker`, and name its group with --group"),
+        };
+    }
+
+    public static bool IsPrefix(string text) => Prefix().Match($"{text}:").Length == text.Length + 1;
+
+    /// <summary>A PostgreSQL URL has no prefix: its driver explains what it takes instead.</summary>
+    [GeneratedRegex("^([a-z0-9-]{1,40}):(?!//)")]
+    private static partial Regex Prefix();
+
+    [GeneratedRegex("password|pwd|secret|token", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretKeyword();
+
+    private static string AddressOf(ConnectorSettings settings, string prefix, DbProviderFactory factory)
+    {
+        var (address, given) = (factory.CreateConnectionStringBuilder() ?? [], settings.Unresolved(Setting));
+        var keyword = "";
+        try
+        {
+            // Secrets are resolved after the string is split, because a password may contain semicolons and quotes.
+            var text = given.StartsWith(prefix, StringComparison.Ordinal) ? given : settings.Resolve(given);
+            text = text[prefix.Length..].StartsWith('{') ? settings.Resolve(text) : text;
+            var parts = new DbConnectionStringBuilder { ConnectionString = text[prefix.Length..] };
+            foreach (string key in parts.Keys)
+            {
+                var value = settings.Resolve((string)parts[keyword = key]);
+                address[key] = SecretKeyword().IsMatch(key) ? settings.MarkSecret(value) : value;
+            }
+        }
+        catch (Exception cause) when (cause is not ConnectorException)
+        {
+            // The driver's message may quote a password.
+            throw new ConnectorException(keyword.Length == 0
+                ? $"the setting {Setting} is not a connection string, like '{prefix}Data Source=db;User Id=me;Password=…'"
+                : $"the setting {Setting} has a keyword or a value that the driver of {prefix} refuses, at '{keyword}'");
+        }
+
+        DisablePooling(address);
+        return address.ConnectionString;
+    }
+
+    /// <summary>A pool would keep connections open after the connector has stopped, and return a broken one for the next attempt.</summary>
+    private static void DisablePooling(DbConnectionStringBuilder address)
+    {
+        try
+        {
+            address["Pooling"] = "false";
+        }
+        catch (Exception cause) when (cause is ArgumentException or KeyNotFoundException)
+        {
+            // This driver has no pool.
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using System.Text.Json;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>The offset from which the lag is measured, so that a measurement needs no second connection.</summary>
+/// <param name="LagSeconds">The age of the oldest scan that changes were waiting for.</param>
+internal sealed record ScanHeartbeat(long TimeMs, long LagSeconds)
+{
+    public const string Name = "heartbeat";
+
+    public static ScanHeartbeat? Read(IReadOnlyDictionary<string, string> offsets) =>
+        offsets.TryGetValue(Name, out var text) ? JsonSerializer.Deserialize<ScanHeartbeat>(text, JsonText.Options) : null;
+
+    /// <summary>Adds the time for which heartbeats are overdue, as while the connector is paused or waits for a lock.</summary>
+    public long LagAt(DateTimeOffset now, TimeSpan interval) =>
+        LagSeconds + (long)Math.Max(0, (now - DateTimeOffset.FromUnixTimeMilliseconds(TimeMs) - (2 * interval)).TotalSeconds);
+
+    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
+}

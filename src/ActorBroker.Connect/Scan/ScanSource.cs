@@ -1,0 +1,74 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Verification;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>Captures tables, views and queries of any SQL database, by comparing their rows with the hashes of what it has
+/// published.</summary>
+internal sealed class ScanSource : SourceConnector, IVerifiable
+{
+    public const string Kind = "scan";
+    private readonly ConnectorContext _context;
+    private readonly ScanEngine _engine;
+    private readonly ScanSettings _settings;
+
+    /// <param name="drivers">The drivers that are not built in, by their prefixes.</param>
+    public ScanSource(ConnectorContext context, IReadOnlyDictionary<string, ScanDriver> drivers)
+    {
+        (_context, _engine, _settings) = (context, ScanEngines.Of(context, drivers), new(context.Settings));
+        Schemas = _settings.Format is { } format ? new(context.Client, format) : null;
+    }
+
+    internal override SchemaEncoding? Schemas { get; }
+
+    internal override bool DeletesMovedRows => true;
+
+    private HashTopic Hashes => new(_context.Client, StateTopic!);
+
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
+        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var capture = new ScanCapture(_context, _settings, positions);
+        using var records = capture.Records;
+        await using var run = new ScanRun(capture, _settings, _engine, Hashes);
+        await foreach (var batch in run.ReadAsync(ct)) yield return batch;
+    }
+
+    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
+        Task.FromResult(ScanHeartbeat.Read(positions) is { } heartbeat
+            ? new ConnectorLag(heartbeat.LagAt(_context.Clock.GetUtcNow(), _settings.Heartbeat), "seconds", SourceAlarms.Read(positions))
+            : null);
+
+    public override Task RemoveAsync(CancellationToken ct) => Hashes.DeleteAsync(ct);
+
+    public async IAsyncEnumerable<VerifyResult> VerifyAsync(
+        VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(ScanHeartbeat.Name), ct);
+        var capture = new ScanCapture(_context, _settings, offsets);
+        using var records = capture.Records;
+        await using var connection = new ScanConnection(_engine);
+        await foreach (var result in new ScanVerifier(capture, _settings, connection, Hashes, context, common).RunAsync(ct))
+        {
+            yield return result;
+        }
+    }
+
+    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
+
+    /// <summary>A table is known only by its name. Names in another case are refused as masks, because most databases ignore it.</summary>
+    private sealed record ScanCapture : ChangeCapture
+    {
+        public ScanCapture(ConnectorContext context, ScanSettings settings, IReadOnlyDictionary<string, string> offsets)
+            : base(context, settings, new(context, settings, new ScanDialect()), new(offsets))
+        {
+        }
+
+        protected override bool IgnoresColumnCase => true;
+
+        protected override bool HasTableIds => false;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Data;
+using System.IO.Hashing;
+using System.Text;
+using ActorBroker.Connect.Capture;
+
+namespace ActorBroker.Connect.Scan;
+
+/// <summary>Asks the database for a relation's columns and key, and chooses the columns that a scan reads.</summary>
+internal sealed class TableDescriber(ChangeCapture capture, ScanSettings settings, ScanConnection connection)
+{
+    /// <summary>The table without columns. They are numbered as they appear, so after an offset reset it counts as another table.</summary>
+    public SourceTable SourceOf(Relation relation) =>
+        new(XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.OffsetsId} {relation.Name}")) | 1, "", relation.Name)
+        {
+            IsMatched = !relation.IsNamed,
+        };
+
+    /// <exception cref="TableReadException">It cannot be scanned. The message does not name it.</exception>
+    public async Task<ScannedTable> DescribeAsync(Relation relation, CancellationToken ct)
+    {
+        var (engine, source) = (connection.Engine, SourceOf(relation));
+        var all = await connection.DescribeAsync(
+            ScanStatements.Describe(engine.Driver, relation), CommandBehavior.Default, engine.ColumnsOf, ct);
+        if (all.GroupBy(column => column.Name).FirstOrDefault(same => same.Key.Length == 0 || same.Count() > 1) is { Key: var name })
+        {
+            var problem = name.Length == 0 ? "a column has no name" : $"two columns are named {name}";
+            throw new TableReadException($"{problem}: give each column a name of its own with AS");
+        }
+
+        var layout = ScanLayout.Parse(capture.Progress[ScanLayout.Prefix + source]);
+        all = await engine.InferTypesAsync(connection, relation, all, layout, column => settings.IsText(source, column), ct);
+        var (primary, leading) = relation.Query is null ? await engine.PrimaryKeyAsync(connection, relation, ct) : ([], null);
+        var (key, cursor) = (KeyOf(relation, all, primary), CursorOf(relation, all));
+        var topic = capture.Records.TopicOf(source);
+
+        // A masked column is read even if it is not picked, because a mask that matches no column raises an alarm.
+        var columns = Array.FindAll(all, column => key.Contains(column) || column == cursor || settings.IsPublished(column.Name)
+            || settings.SelectsBy(topic, column.Name) || settings.Masked.Contains(column.Name));
+        if (Array.Find(columns, column => column.Type is null) is { } unknown)
+        {
+            throw new TableReadException($"the column {unknown.Name} has the type {unknown.TypeName}, which the connector does not know: "
+                + "leave it out with the setting pick, or convert it in a query");
+        }
+
+        layout = layout.With(relation.Parts, columns);
+        capture.Progress[ScanLayout.Prefix + source] = $"{layout}";
+        source = source with
+        {
+            Columns = Array.ConvertAll(columns, each => PublishedAs(source, each, layout.Columns[each.Name].Number, key.Contains(each))),
+            Key = Array.ConvertAll(key, column => (column.Name, "")),
+        };
+        return new(relation, source, columns, cursor, RangeOf(relation, all, leading));
+    }
+
+    private static ScanColumn? Find(ScanColumn[] columns, string name) => Array.Find(columns, column => column.Name == name)
+        ?? Array.Find(columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    private static ScanColumn Require(ScanColumn[] columns, string name, string origin) => Find(columns, name)
+        ?? throw new TableReadException($"{origin} names {name}, but its columns are "
+            + MessageFormat.Shorten(string.Join(", ", columns.Select(each => each.Name)), 300));
+
+    private SourceColumn PublishedAs(SourceTable table, ScanColumn column, int number, bool isKey)
+    {
+        var type = settings.IsText(table, column.Name) ? ColumnType.Text : column.Type!;
+        var typeId = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{type.Data}"));
+        return new(column.Name, typeId, Modifier: -1, isKey, number, Rank: 0) { Type = type };
+    }
+
+    private ScanColumn[] KeyOf(Relation relation, ScanColumn[] columns, string[] primary)
+    {
+        var setting = $"key.{relation.Name}";
+        var given = ScanSettings.EntryOf(settings.Keys, relation.Name)?.Split(',', StringSplitOptions.TrimEntries);
+        var (names, origin) = given is not null ? (given, $"the setting {setting}")
+            : primary is not [] ? (primary, "its primary key")
+            : ([.. settings.DefaultKey], "the setting key");
+        return names is []
+            ? throw new TableReadException($"it has no primary key: name its unique columns in the setting {setting}")
+            : Array.ConvertAll(names, name => Require(columns, name, origin));
+    }
+
+    private ScanColumn? CursorOf(Relation relation, ScanColumn[] columns) => ScanSettings.EntryOf(settings.Cursors, relation.Name) switch
+    {
+        null => settings.DefaultCursor is { } name ? Find(columns, name) : null,
+        ScanSettings.NoColumn => null,
+        var name => Require(columns, name, $"the setting cursor.{relation.Name}"),
+    };
+
+    /// <summary>Without an index on the column, each range would read the whole table.</summary>
+    private ScanColumn? RangeOf(Relation relation, ScanColumn[] columns, string? indexed)
+    {
+        var column = ScanSettings.EntryOf(settings.RangeColumns, relation.Name) switch
+        {
+            null => indexed is null ? null : Find(columns, indexed),
+            ScanSettings.NoColumn => null,
+            var name => Require(columns, name, $"the setting range-column.{relation.Name}"),
+        };
+        return column?.Type is null ? null : column;
+    }
+}
