@@ -25,6 +25,19 @@ internal sealed class KillableWorker : IAsyncDisposable
 
     private ConnectHarness Harness { get; }
 
+    /// <summary>Waits until the group's only worker has joined it.</summary>
+    public static async Task<string> MemberAsync(ConnectHarness harness, CancellationToken ct) => (await Eventually.GetAsync(
+        async () => (await harness.Client.Admin.DescribeGroupAsync(harness.Catalog.GroupId, ct: ct)).Members,
+        all => all is [{ Partitions.Length: > 0 }], ConnectHarness.TimeLimit, "the worker's membership"))[0].MemberId;
+
+    /// <summary>Removes a killed worker from its group, so that the test need not wait for the session timeout of 45 seconds.</summary>
+    public static async Task ExpireAsync(ConnectHarness harness, string member, CancellationToken ct)
+    {
+        var request = new LeaveGroupRequest { GroupId = harness.Catalog.GroupId, Members = [new() { MemberId = member }] };
+        var response = await KafkaClient.AskOnceAsync<LeaveGroupResponse>(harness.Node.KafkaPort, request, ct);
+        Assert.Equal(0, Assert.Single(response.Members).ErrorCode);
+    }
+
     /// <summary>Kills the worker, and starts another one.</summary>
     public Task KillAsync(CancellationToken ct) => KillAsync(() => Task.CompletedTask, ct);
 
@@ -34,13 +47,11 @@ internal sealed class KillableWorker : IAsyncDisposable
         await _killing.WaitAsync(ct);
         try
         {
-            var members = await Eventually.GetAsync(
-                async () => (await Harness.Client.Admin.DescribeGroupAsync(Harness.Catalog.GroupId, ct: ct)).Members,
-                all => all is [{ Partitions.Length: > 0 }], ConnectHarness.TimeLimit, "the worker's membership");
+            var member = await MemberAsync(Harness, ct);
             _current.Network.Sever();
             await EndAsync();
             await _disconnect();
-            await ExpireAsync(members[0].MemberId, ct);
+            await ExpireAsync(Harness, member, ct);
             await meanwhile();
             _current = Start();
         }
@@ -61,14 +72,6 @@ internal sealed class KillableWorker : IAsyncDisposable
     {
         await _current.System.Terminate();
         await _current.Worker.DisposeAsync();
-    }
-
-    /// <summary>Removes the killed worker from its group, so that the test need not wait for the session timeout of 45 seconds.</summary>
-    private async Task ExpireAsync(string member, CancellationToken ct)
-    {
-        var request = new LeaveGroupRequest { GroupId = Harness.Catalog.GroupId, Members = [new() { MemberId = member }] };
-        var response = await KafkaClient.AskOnceAsync<LeaveGroupResponse>(Harness.Node.KafkaPort, request, ct);
-        Assert.Equal(0, Assert.Single(response.Members).ErrorCode);
     }
 
     private (ActorSystem, SeverableNetwork, ConnectWorker) Start()

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Connect.Tests.Tables;
 using ActorBroker.Objects;
 using ActorBroker.Tables;
@@ -19,7 +20,15 @@ public sealed class TablesHarness : IAsyncLifetime
     /// <returns>The name of the table's connector.</returns>
     internal async Task<string> CreateTableAsync(string topic, int partitions)
     {
-        var created = await Harness.CreateTableTopicAsync(topic, partitions);
+        await Harness.CreateTableTopicAsync(topic, partitions);
+        return await StartTableAsync(topic);
+    }
+
+    /// <summary>Does for a topic with <c>table.enable</c> what a node with an object store does.</summary>
+    /// <inheritdoc cref="CreateTableAsync"/>
+    internal async Task<string> StartTableAsync(string topic)
+    {
+        var created = (await Harness.Client.Admin.FindTopicAsync(topic))!;
         await TableConnector.EnsureAsync(Harness.Catalog, [(created.Name, created.Id)], default);
         return (await Harness.TableOfAsync(topic)).Name;
     }

@@ -1,0 +1,264 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Connect.Tests.Scan;
+
+/// <summary>Each error and alarm of a scan, and its remedy.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(shared.Harness), IClassFixture<SharedHarness>
+{
+    [Theory]
+    [InlineData("the setting tables is missing")]
+    [InlineData("item cannot be read: SQLite Error 1: 'no such table: item'", "tables=item")]
+    [InlineData("x* matches no table", "tables=x*")]
+    [InlineData("a..b is not a table's name", "tables=a..b")]
+    [InlineData("name items twice", "tables=items", "query.items=SELECT 1")]
+    [InlineData("it has no primary key: name its unique columns in the setting key.q", "query.q=SELECT * FROM items")]
+    [InlineData("the setting key.items names code, but its columns are id, name, version", "tables=items", "key.items=code")]
+    [InlineData("the setting cursor.item names no scanned table: there are items", "tables=items", "cursor.item=version")]
+    [InlineData("the setting cursor names updated, but no scanned table has that column", "tables=items", "cursor=updated")]
+    [InlineData("add name to the setting mask", "tables=items", "mask=NAME")]
+    [InlineData("masked, all keys would be the same", "tables=items", "mask=id")]
+    [InlineData("route by a key column", "tables=items", "route=by-{field:name}")]
+    [InlineData("snapshot = never is not available for a scan", "tables=items", "snapshot=never")]
+    [InlineData("is not a number from 1 to", "tables=items", "rows-per-second=0")]
+    public async Task A_wrong_setting_is_refused_with_its_cause(string error, params string[] settings)
+    {
+        var refused = (await Scan.TryCreateAsync(Shop.From, settings)).FailedWith(1);
+
+        Assert.Contains(error, refused.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Scan.Name, (await Harness.Catalog.ListAsync()).Keys);
+    }
+
+    [Theory]
+    [InlineData("sqlite:missing.db", "cannot connect to the database: the worker has no file")]
+    [InlineData("sqlite:../outside.db", "is outside of what connectors may use")]
+    [InlineData("oracle:User Id=me;Password={file:password}", "no driver for oracle:, only for sqlite:")]
+    [InlineData("postgres://me:{file:password}@db/shop", "is not an Npgsql connection string")]
+    public async Task A_wrong_database_is_refused_without_its_password(string from, string error)
+    {
+        await File.WriteAllTextAsync($"{Harness.Folder}/password", "hunter2");
+
+        var refused = (await Scan.TryCreateAsync(from, "tables=items")).FailedWith(1);
+
+        Assert.Contains(error, refused.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_query_reaches_no_other_file()
+    {
+        using var outside = new TemporaryFolder();
+        var query = $"SELECT 1 AS id) q; VACUUM INTO '{outside.Path}/copy.db'; SELECT * FROM (SELECT 1";
+
+        await Scan.TryCreateAsync(Shop.From, $"query.q={query}", "key=id");
+
+        Assert.Empty(Directory.GetFiles(outside.Path));
+    }
+
+    [Fact]
+    public async Task A_mass_delete_waits_through_a_restart_while_other_changes_continue()
+    {
+        await FillAsync(40);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync("UPDATE items SET id = id + 100 WHERE id > 5");
+        await Scan.Operator.RunAsync("restart");
+        await Scan.Operator.RunAsync("snapshot", "items");
+        await Scan.ScanAsync("items");
+
+        Assert.Equal(75, (await Scan.CopyAsync("items")).Count);
+        Assert.DoesNotContain("keep the copy", await Scan.Operator.ExpectAsync("items lacks 35 of its 40 rows"), StringComparison.Ordinal);
+        await Scan.Operator.FollowAsync("items lacks 35");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task Rows_that_return_end_the_wait_and_nothing_is_published()
+    {
+        await FillAsync(40);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await ChangeAsync("CREATE TABLE kept AS SELECT * FROM items; DELETE FROM items");
+        await Scan.Operator.ExpectAsync("items lacks 40 of its 40 rows");
+
+        await ChangeAsync("INSERT INTO items SELECT * FROM kept");
+
+        await Scan.Operator.ExpectHealthyAsync();
+        Assert.Equal(40, (await Scan.EventsAsync("items")).Count);
+    }
+
+    [Fact]
+    public async Task An_acceptance_covers_no_later_mass_delete_and_the_limit_can_be_lifted()
+    {
+        await FillAsync(100);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await ChangeAsync("DELETE FROM items WHERE id > 40");
+        await Scan.Operator.FollowAsync("items lacks 60");
+        await ExpectCopyAsync();
+
+        await ChangeAsync("DELETE FROM items");
+
+        Assert.Contains("deletes-max-percent=100", await Scan.Operator.ExpectAsync("items lacks 40"), StringComparison.Ordinal);
+        await Scan.SetAsync("deletes-max-percent=100");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task Accepting_another_loss_does_not_publish_a_mass_delete()
+    {
+        await FillAsync(40);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await Scan.Operator.ResetAsync();
+        await Scan.ScanAsync("items");
+        await ChangeAsync("DELETE FROM items");
+
+        await Scan.Operator.FollowAsync("To keep the copy as it is");
+        await Scan.ScanAsync("items");
+
+        Assert.Equal(40, (await Scan.CopyAsync("items")).Count);
+        await Scan.Operator.FollowAsync("items lacks 40");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task A_scan_that_fails_deletes_nothing_and_stops_no_other_table()
+    {
+        await FillAsync(9);
+        await Shop.RunAsync("CREATE TABLE other (id integer PRIMARY KEY)");
+        await CreateAsync("tables=items,other", "chunk-rows=2");
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync("DELETE FROM items WHERE id = 1; UPDATE items SET version = 'v1' WHERE id = 8; INSERT INTO other VALUES (1)");
+
+        var alarm = await Scan.Operator.ExpectAsync("the scan of items fails");
+        Assert.Contains("the column version has a value that does not fit the type int64", alarm, StringComparison.Ordinal);
+        Assert.Equal(9, (await Scan.CopyAsync("items")).Count);
+        await Scan.EventsAsync("other", countMin: 1);
+        await Scan.SetAsync("text-columns=version");
+        await ExpectCopyAsync();
+    }
+
+    [Theory]
+    [InlineData("'apple'", "items has several rows with apple in the key name")]
+    [InlineData("NULL", "items has rows with NULL in the key name")]
+    public async Task A_key_that_does_not_identify_its_rows_raises_an_alarm(string name, string alarm)
+    {
+        await CreateAsync("tables=items", "key.items=name");
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync($"INSERT INTO items VALUES (3, {name}, 3)");
+        await Scan.ScanAsync("items");
+
+        Assert.Contains("key.items", await Scan.Operator.ExpectAsync(alarm), StringComparison.Ordinal);
+        Assert.Equal(2, (await Scan.EventsAsync("items")).Count);
+        await Scan.SetAsync("key.items=id");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task A_wildcard_finds_new_tables_and_reports_a_dropped_one()
+    {
+        await CreateAsync("tables=*");
+        await Shop.RunAsync("CREATE TABLE later (id integer PRIMARY KEY); INSERT INTO later VALUES (1)");
+        await Scan.EventsAsync("later", countMin: 1);
+
+        await Shop.RunAsync("DROP TABLE later");
+        await Scan.Operator.RunAsync("restart");
+
+        Assert.Contains("add later to exclude-tables", await Scan.Operator.ExpectAsync("later cannot be read"), StringComparison.Ordinal);
+        await Scan.SetAsync("exclude-tables=later");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task A_table_that_returns_continues_without_a_truncate_event()
+    {
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await ChangeAsync("ALTER TABLE items RENAME TO old");
+        await Scan.Operator.ExpectAsync("items cannot be read");
+
+        await ChangeAsync("DELETE FROM old WHERE id = 1; ALTER TABLE old RENAME TO items");
+
+        await Scan.Operator.ExpectHealthyAsync();
+        Assert.Equal(["d id=1"], (await Scan.EventsAsync("items"))[2..]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_masked_column_is_not_published_under_a_new_name(bool isReset)
+    {
+        await CreateAsync("tables=items", "mask=name");
+        await Scan.ScanAsync("items");
+
+        if (isReset) await Scan.Operator.ResetAsync("truncate-first=on");
+        await ChangeAsync("ALTER TABLE items RENAME name TO title");
+
+        await Scan.Operator.ExpectAsync("add title to the setting mask");
+        await Scan.SetAsync("mask=name,title");
+        await Scan.Operator.ExpectEqualAsync(2);
+        Assert.DoesNotContain(await Scan.EventsAsync("items"), each => each.Contains("apple", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("hashes", "has the hashes of 0 of its 2 rows")]
+    [InlineData("topic", "was deleted")]
+    [InlineData("offsets", "rows from before a reset")]
+    public async Task Lost_state_is_a_known_loss_that_a_snapshot_repairs(string lost, string alarm)
+    {
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await Scan.Operator.RunAsync("pause");
+        await Shop.RunAsync("DELETE FROM items WHERE id = 1");
+
+        await (lost == "offsets" ? Scan.Operator.ResetAsync()
+            : Harness.Client.Admin.DeleteTopicAsync(lost == "hashes" ? Scan.Hashes.Name : $"{Scan.Name}.items"));
+        await Scan.Operator.RunAsync("resume");
+
+        await Scan.Operator.FollowAsync(alarm);
+        await Scan.Operator.ExpectEqualAsync(1);
+    }
+
+    [Fact]
+    public async Task Hashes_that_are_deleted_under_a_running_connector_are_a_known_loss()
+    {
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+
+        await Harness.Client.Admin.DeleteTopicAsync(Scan.Hashes.Name);
+
+        await Scan.Operator.FollowAsync("has the hashes of 0 of its 2 rows");
+        await Scan.Operator.ExpectEqualAsync(2);
+    }
+
+    [Fact]
+    public async Task A_schema_that_the_registry_refuses_leaves_the_table_out_until_it_is_accepted()
+    {
+        await CreateAsync("tables=items", "encoding=avro");
+        await Scan.ScanAsync("items");
+
+        await Shop.RunAsync("BEGIN; ALTER TABLE items DROP version; ALTER TABLE items ADD version text DEFAULT 'v1'; COMMIT");
+
+        await Scan.Operator.ExpectAsync("not captured");
+        await Shop.RunAsync("ALTER TABLE items RENAME version TO release");
+        await Scan.Operator.ExpectEqualAsync(2);
+    }
+
+    [Fact]
+    public async Task A_truncate_event_in_a_shared_topic_publishes_the_other_table_again()
+    {
+        await Shop.RunAsync("CREATE TABLE more (id integer PRIMARY KEY, name text, version int); INSERT INTO more VALUES (9, 'kiwi', 1)");
+        await CreateAsync("tables=items,more", $"route={Scan.Name}.all");
+        await Scan.ScanAsync("items", "more");
+
+        await Scan.SetAsync("key.items=id,version");
+        await Scan.ScanAsync("items");
+        await Scan.ScanAsync("more");
+
+        Assert.Equal(await Shop.RowsAsync("SELECT * FROM items UNION SELECT * FROM more"), await Scan.CopyAsync("all"));
+    }
+}
