@@ -46,6 +46,7 @@ return args switch
     ["repair", .. var rest] => await RepairBenchmark.RunAsync(rest),
     ["migration"] => await MigrationBenchmark.RunAsync(),
     ["mongodb", var address, .. var rest] => await MongoBenchmark.RunAsync(address, rest),
+    ["scan", ("postgres" or "mysql") and var kind, var address, .. var rest] => await ScanBenchmark.RunAsync(kind, address, rest),
     ["ddl", ("postgres" or "mysql") and var kind, var address, .. var rest] => await DdlBenchmark.RunAsync(kind, address, rest),
     [("postgres" or "mysql") and var kind, var address, .. var rest] => await CdcBenchmark.RunAsync(kind, address, rest),
     ["import", .. var rest] => await ImportBenchmark.RunAsync(rest),
@@ -116,6 +117,7 @@ static int Usage()
           floor PORT [0|1|2 [flush-partitions|flush-shared-log]]
           postgres|mysql CONNECTION_STRING
           ddl postgres|mysql CONNECTION_STRING [--rows N]
+          scan postgres|mysql CONNECTION_STRING [--rows N] [--seconds N]
           mongodb URL [--rows N] [--redis HOST:PORT] [--seconds N]
           import [--events N] [--partitions N]
           persistence [--only writes|recovery] [--seconds N] [--events N]
