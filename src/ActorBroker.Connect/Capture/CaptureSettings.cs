@@ -7,7 +7,7 @@ internal class CaptureSettings
 {
     public const string DefaultEncoding = "json";
 
-    /// <param name="example">A value of the setting <c>tables</c>; null if the source itself checks that it has something to read.</param>
+    /// <param name="example">A value of the setting <c>tables</c>; null if the source has something else to read.</param>
     public CaptureSettings(ConnectorSettings settings, string? example, bool snapshotsByDefault = true)
     {
         (Outbox, OutboxRouter) = (settings.OptionalText("outbox"), new(settings));

@@ -14,7 +14,7 @@ internal sealed class ScanSettings : CaptureSettings
     private readonly Transforms _transforms;
 
     public ScanSettings(ConnectorSettings settings)
-        : base(settings, example: null)
+        : base(settings, settings.Section("query").Count == 0 ? "orders,items or 'sales.*'" : null)
     {
         _transforms = new(settings);
         (Excluded, Queries) = (settings.List("exclude-tables"), settings.Section("query"));
@@ -28,10 +28,6 @@ internal sealed class ScanSettings : CaptureSettings
         DeletesMaxPercent = settings.Count("deletes-max-percent", 50, 0, 100);
         Filter = settings.OptionalText(RecordFilter.Setting);
         RefuseLogSettings(settings);
-        if (Tables.Count + Queries.Count == 0)
-        {
-            throw new ConnectorException("the setting tables is missing: the tables or views to scan, like orders,items or 'sales.*'");
-        }
     }
 
     public FieldRules Rules => _transforms.Rules;

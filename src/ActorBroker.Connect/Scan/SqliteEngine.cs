@@ -7,8 +7,7 @@ using SQLitePCL;
 namespace ActorBroker.Connect.Scan;
 
 /// <summary>Reads a SQLite file. Its columns can hold values of any type, so a declared type is only a promise.</summary>
-internal sealed class SqliteEngine(string file) : ScanEngine(
-    Preset, new SqliteConnectionStringBuilder { DataSource = file, Pooling = false, Mode = SqliteOpenMode.ReadOnly }.ConnectionString)
+internal sealed class SqliteEngine(string file) : ScanEngine(Preset, AddressOf(file))
 {
     /// <summary>SQLite takes an unknown name in double quotes for a string, so a dropped column would be published with its name.</summary>
     private static readonly ScanDriver Preset = new(SqliteFactory.Instance)
@@ -80,6 +79,9 @@ internal sealed class SqliteEngine(string file) : ScanEngine(
         TypeNameOf(reader, ordinal) is [_, ..] name
             ? ScanValues.TypeOf(Declared.First(each => name.Contains(each.Part, StringComparison.OrdinalIgnoreCase)).Type)
             : null;
+
+    private static string AddressOf(string file) =>
+        new SqliteConnectionStringBuilder { DataSource = file, Pooling = false, Mode = SqliteOpenMode.ReadOnly }.ConnectionString;
 
     /// <param name="rank">The place of the widest value in <see cref="Stored"/>; null if there is no value.</param>
     private static ColumnType TypeOf(string? rank, DataKind? previous) => rank is [var digit]

@@ -69,7 +69,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
             [InsertAsync, InsertAsync, UpdateAsync, UpdateWithoutCursorAsync, DeleteAsync, ChangeKeysAsync, CommitLateAsync, CheckAsync];
         Func<Task>[] faults =
         [
-            AddColumnAsync, AddColumnAsync, DropColumnAsync, RecreateWithOtherKeyAsync, DeleteMostAsync, BackUpOrRestoreAsync,
+            AddColumnAsync, RetypeColumnAsync, DropColumnAsync, RecreateWithOtherKeyAsync, DeleteMostAsync, BackUpOrRestoreAsync,
             BackUpOrRestoreAsync, KillWorkerAsync, KillWorkerAsync, KillDatabaseAsync, AddPartitionAsync, SnapshotAsync,
         ];
         var plan = faults.Concat(_random.GetItems(ordinary, Steps - faults.Length)).ToArray();
@@ -157,6 +157,22 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
         await TryAsync($"UPDATE {_items} SET extra{_columns} = amount WHERE {Some("id")}");
     }
 
+    /// <summary>The column is empty, because Oracle changes no other.</summary>
+    private async Task RetypeColumnAsync()
+    {
+        var column = $"extra{++_columns}";
+        await AlterAsync($"ALTER TABLE {_items} ADD {column} int");
+        await _scan.ScanAsync(_items);
+        await AlterAsync($"ALTER TABLE {_items} " + database.Engine switch
+        {
+            ScanDatabase.Sqlite => $"DROP {column}; ALTER TABLE {_items} ADD {column} varchar(30)",
+            ScanDatabase.MariaDb or ScanDatabase.Oracle => $"MODIFY {column} varchar(30)",
+            ScanDatabase.SqlServer => $"ALTER COLUMN {column} varchar(30)",
+            _ => $"ALTER COLUMN {column} TYPE varchar(30)",
+        });
+        await TryAsync($"UPDATE {_items} SET {column} = name WHERE {Some("id")}");
+    }
+
     private async Task DropColumnAsync()
     {
         await AddColumnAsync();
@@ -217,7 +233,9 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
     private async Task CheckWithToolAsync()
     {
         (await _scan.ToolAsync("connect", "verify", _scan.Name)).Ok();
-        await new RemedyDriver(harness, $"{_scan.Name}-copy").ExpectCopiedAsync(
-            (await _scan.CopyAsync(_items)).Count + (await _scan.CopyAsync(_view)).Count);
+        var sink = new RemedyDriver(harness, $"{_scan.Name}-copy");
+        await sink.StatusAsync(status => status is { State: ConnectorState.Running, Lag: { Amount: 0, Alarm: null } });
+        var rows = (await _scan.CopyAsync(_items)).Count;
+        Assert.Matches($": {rows} rows? equal", (await sink.TryAsync("verify")).Ok().Output);
     }
 }

@@ -63,9 +63,11 @@ public static class ProjectFiles
         }
     }
 
-    /// <summary>Files under src that another project than their own compiles. Tests may share their support files.</summary>
+    /// <summary>Files under src that another project than their own compiles. Tests may share their support files, and compile
+    /// those of a template, which are in no assembly.</summary>
     public static IEnumerable<Finding> ForeignSources(SourceFile project) => Items(project, "Compile")
         .Where(item => project.IsIn("src/") || item.Value.Contains("src/", StringComparison.Ordinal))
+        .Where(item => project.IsIn("src/") || !item.Value.Contains("src/ActorBroker.Templates/", StringComparison.Ordinal))
         .Select(item => new Finding(project.Path, item.Line, $"it compiles {item.Value}: reference that file's project instead."));
 
     /// <summary>What the items of one kind include, with forward slashes.</summary>
