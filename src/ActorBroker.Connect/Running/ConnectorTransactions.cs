@@ -81,6 +81,12 @@ internal sealed class ConnectorTransactions(
         string? ValueOf(string name) => configs.FirstOrDefault(entry => entry.Name == name)?.Value;
     }
 
+    /// <summary>Ends the run if a topic was deleted. The next run records the loss, and recreates the topic.</summary>
+    public async Task RequireExistingAsync(string topic, CancellationToken ct)
+    {
+        if (await workerContext.Client.Admin.FindTopicAsync(topic, ct) is null) throw Deleted(topic);
+    }
+
     /// <summary>Creates a missing topic with compaction. An existing topic is checked, never changed.</summary>
     public async Task RequireCompactedAsync(string topic, CancellationToken ct)
     {
@@ -142,6 +148,8 @@ internal sealed class ConnectorTransactions(
     private static async Task FenceAsync(Producer<byte[], byte[]> producer, CancellationToken ct) =>
         await (await producer.BeginTransactionAsync(ct)).AbortAsync(ct);
 
+    private static ConnectorException Deleted(string topic) => new($"topic {topic} was deleted: it is recreated empty");
+
     private static void RefuseInternal(string topic)
     {
         if (!InternalNames.HasPrefix(topic)) return;
@@ -162,10 +170,7 @@ internal sealed class ConnectorTransactions(
             if (sent.IsCompleted) break;
             ct.ThrowIfCancellationRequested();
             var present = (await workerContext.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name);
-            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone)
-            {
-                throw new ConnectorException($"topic {gone} was deleted: it is recreated empty");
-            }
+            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw Deleted(gone);
         }
 
         await sent;
@@ -180,12 +185,15 @@ internal sealed class ConnectorTransactions(
         reason = reason[..Math.Min(reason.Length, ExcerptMax)];
         var now = workerContext.Options.Clock.GetUtcNow();
         var headers = DeadLetter.HeadersFor(originalHeaders, reason, origin, now);
-        return SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax
-            ? new(topic, key, value) { Headers = headers }
-            : new(
-                topic, Excerpt(key),
-                Excerpt(value))
-            { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
+        if (SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax)
+        {
+            return new(topic, key, value) { Headers = headers };
+        }
+
+        // This header marks the change of a database, which must not be replayed.
+        var marks = originalHeaders.Where(header => header.Key == ChangeColumns.Header).Select(header => header with { Value = [] });
+        headers = DeadLetter.HeadersFor([.. marks], $"{reason} (this is only its beginning)", origin, now);
+        return new(topic, Excerpt(key), Excerpt(value)) { Headers = headers };
 
         static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
     }

@@ -13,6 +13,10 @@ internal sealed class SourceRun(
     private const string RouteOffset = "route";
     private readonly List<Record> _records = [];
     private readonly HashSet<string> _compacted = [];
+
+    /// <summary>The topics that had rows when the run began, until its first record for them. That record would create one again if it
+    /// was deleted meanwhile, and so hide the loss.</summary>
+    private readonly HashSet<string> _unwritten = [];
     private readonly HashSet<(string Topic, string Target)> _routes = [];
 
     /// <summary>The <see cref="TableProblem"/>s since the last commit.</summary>
@@ -93,6 +97,7 @@ internal sealed class SourceRun(
         foreach (var (topic, target, exists) in await written.LoadAsync(keys, targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
+            if (exists) _unwritten.Add(target);
             if (!exists && source.TablesIn(transactions.Positions).FirstOrDefault(each => TopicOf(each) == topic) is { } table)
             {
                 losses[KnownLosses.NameOf("deleted", table)] = $"topic {target} was deleted, so it lacks rows: "
@@ -196,6 +201,7 @@ internal sealed class SourceRun(
     private async ValueTask AddAsync(SourceBatch batch, Record record, TransformRecord changed, RecordDetails details, CancellationToken ct)
     {
         var (topic, isForAll) = (changed.Topic, record.Partition == SourceBatch.AllPartitions);
+        if (_unwritten.Count > 0 && _unwritten.Remove(topic)) await transactions.RequireExistingAsync(topic, ct);
         if (details.IsCompacted && _compacted.Add(topic)) await transactions.RequireCompactedAsync(topic, ct);
         var (partitions, bytesMax, partitioner) = await transactions.TopicAsync(topic, isFresh: isForAll, ct);
         if (!details.IsMetadata) await tables.ConfigureAsync(topic, ct);
