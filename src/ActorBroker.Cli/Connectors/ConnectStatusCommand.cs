@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Administration;
@@ -72,10 +73,11 @@ internal static class ConnectStatusCommand
     };
 
     /// <summary>Adds a scan's tables to its JSON, and returns a line for each.</summary>
-    private static IEnumerable<string> DescribeTables(IReadOnlyDictionary<string, string> offsets, JsonObject status)
+    private static IEnumerable<string> DescribeTables(ImmutableDictionary<string, string> offsets, JsonObject status)
     {
         var tables = offsets.Where(each => each.Key.StartsWith(ScanPosition.Prefix, StringComparison.Ordinal))
             .Select(each => (Name: each.Key[ScanPosition.Prefix.Length..], At: ScanPosition.Parse(each.Value)))
+            .Where(each => !offsets.ContainsKey(ScanPosition.DeselectedPrefix + each.Name))
             .OrderBy(each => each.Name, StringComparer.Ordinal).ToList();
         status["tables"] = new JsonArray(
             [.. tables.Select(each => new JsonObject { ["table"] = each.Name, ["rows"] = each.At.Rows, ["repaired"] = each.At.Repaired })]);

@@ -18,10 +18,15 @@ internal sealed class FullScan(
     /// <summary>In a table of a few rows, most of them are deleted on any day.</summary>
     private const int HeldDeletesMin = 10;
     private readonly ScannedTable _table = publisher.Table!;
-    private readonly List<byte[]> _repeated = [];
 
     /// <summary>Why the topic cannot equal the table, although the scan went through; or null.</summary>
     public string? Problem { get; private set; }
+
+    /// <summary>The first keys that it has read twice.</summary>
+    public List<byte[]> Repeated { get; } = [];
+
+    /// <summary>Those of the previous scan.</summary>
+    public List<byte[]> RepeatedBefore { get; init; } = [];
 
     /// <summary>Whether it has read the whole table.</summary>
     public bool HasReadAll { get; private set; }
@@ -39,14 +44,14 @@ internal sealed class FullScan(
         }
 
         HasReadAll = true;
-        await foreach (var step in LookUpAsync(_repeated, ct)) yield return step;
+        await foreach (var step in CheckRepeatedAsync(ct)) yield return step;
         var hasWork = MayDelete(rowsBefore) && (publisher.Rows.UnseenCount > 0 || publisher.Rows.HasObsolete);
         for (byte[]? after = hasWork ? [] : null; after is not null;)
         {
             // A database may miss a row that moves during a scan, so each key is looked up before its deletion is published.
             var unseen = publisher.Rows.NextUnseen(ref after, settings.RangeRows);
             List<byte[]> candidates = confirmsPrevious ? [] : [.. unseen.Where(each => !each.IsObsolete).Select(each => each.Key)];
-            await foreach (var step in LookUpAsync(candidates, ct)) yield return step;
+            await foreach (var step in LookUpAsync(candidates, publisher.PublishFound, ct)) yield return step;
             foreach (var (key, isObsolete) in unseen) publisher.DeleteUnseen(key, isObsolete);
             yield return new(Rows: 0);
         }
@@ -66,42 +71,43 @@ internal sealed class FullScan(
         }
 
         var verdict = publisher.Publish(row, key, isScan: true);
-        if (verdict == RowVerdict.Repeated && _repeated.Count < reader.Statements.KeysPerLookup) _repeated.Add(key.ToArray());
+        if (verdict == RowVerdict.Repeated && Repeated.Count < reader.Statements.KeysPerLookup) Repeated.Add(key.ToArray());
         if (verdict is RowVerdict.New or RowVerdict.Changed && cursor?.Misses(row[_table.CursorIndex]) == true)
         {
             publisher.Position = publisher.Position with { Repaired = publisher.Position.Repaired + 1 };
         }
     }
 
-    /// <summary>Publishes the rows that have these keys now, and so marks them as seen.</summary>
-    private async IAsyncEnumerable<ScanStep> LookUpAsync(List<byte[]> keys, [EnumeratorCancellation] CancellationToken ct)
+    /// <summary>Tells a row that has moved during the scan from a key that is not unique. Only a key's first row is published, because the
+    /// rows would otherwise replace each other with every scan.</summary>
+    private async IAsyncEnumerable<ScanStep> CheckRepeatedAsync([EnumeratorCancellation] CancellationToken ct)
     {
-        foreach (var group in keys.Chunk(reader.Statements.KeysPerLookup))
+        // A lookup finds only one of two keys that have the same text and different types, such as 1 and '1' in SQLite.
+        var duplicate = Repeated.IntersectBy(RepeatedBefore.Select(Convert.ToHexString), Convert.ToHexString).FirstOrDefault();
+        HashSet<string> found = [];
+        await foreach (var step in LookUpAsync(Repeated, Count, ct)) yield return step;
+        if (duplicate is null) yield break;
+        var values = MessageFormat.Shorten(string.Join(", ", RowHasher.PartsOf(duplicate)), 100);
+        Problem ??= $"{_table} has several rows with {values} in the key {_table.KeyNames}, and its topic has only one of them: "
+            + $"name unique columns in the setting key.{_table}";
+
+        void Count(string?[] row)
         {
-            HashSet<string> found = [];
-            await foreach (var chunk in reader.ReadAsync(reader.Statements.Lookup([.. group.Select(key => RowHasher.PartsOf(key))]), ct))
-            {
-                PublishUnique(chunk.Rows, found);
-                yield return new(chunk.IsLast ? Math.Max(group.Length, chunk.Rows.Count) : chunk.Rows.Count, !chunk.IsLast);
-            }
+            if (publisher.Hasher.KeyOf(row) is [_, ..] key && !found.Add(Convert.ToHexString(key))) duplicate ??= key.ToArray();
         }
     }
 
-    /// <summary>The rows of a key that is not unique are left alone, because they would replace each other with every scan.</summary>
-    private void PublishUnique(List<string?[]> rows, HashSet<string> found)
+    /// <summary>Reads the rows that have these keys now.</summary>
+    private async IAsyncEnumerable<ScanStep> LookUpAsync(
+        List<byte[]> keys, Action<string?[]> onRow, [EnumeratorCancellation] CancellationToken ct)
     {
-        foreach (var same in rows.GroupBy(row => Convert.ToHexString(publisher.Hasher.KeyOf(row))).Where(same => same.Key.Length > 0))
+        foreach (var group in keys.Chunk(reader.Statements.KeysPerLookup))
         {
-            var row = same.First();
-            if (found.Add(same.Key) && same.Count() == 1)
+            await foreach (var chunk in reader.ReadAsync(reader.Statements.Lookup([.. group.Select(key => RowHasher.PartsOf(key))]), ct))
             {
-                publisher.Publish(row, publisher.Hasher.KeyOf(row), isScan: false);
-                continue;
+                chunk.Rows.ForEach(onRow);
+                yield return new(chunk.IsLast ? Math.Max(group.Length, chunk.Rows.Count) : chunk.Rows.Count, !chunk.IsLast);
             }
-
-            var values = MessageFormat.Shorten(string.Join(", ", _table.KeyIndexes.Select(place => row[place])), 100);
-            Problem ??= $"{_table} has several rows with {values} in the key {_table.KeyNames}, and its topic has only one of them: "
-                + $"name unique columns in the setting key.{_table}";
         }
     }
 

@@ -31,6 +31,12 @@ internal sealed class MySqlEngine(ConnectorContext context, string prefix) : Sca
     {
     }
 
+    /// <summary>The server writes a FLOAT with only six digits, and a DOUBLE with all.</summary>
+    public override Task<ScanColumn[]> AdjustAsync(
+        ScanConnection connection, Relation relation, ScanColumn[] columns, ScanLayout layout, Func<string, bool> isText,
+        CancellationToken ct) => Task.FromResult(Array.ConvertAll(
+            columns, column => column.TypeName == "FLOAT" ? column with { TypeName = "DOUBLE", Conversion = " + 0e0" } : column));
+
     public override string? TextOf(DbDataReader reader, int ordinal, DataKind kind)
     {
         if (reader.IsDBNull(ordinal)) return null;

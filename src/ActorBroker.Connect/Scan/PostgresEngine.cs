@@ -41,6 +41,7 @@ internal sealed class PostgresEngine(ConnectorContext context) : ScanEngine(Pres
     protected override ColumnType? TypeOf(DbDataReader reader, int ordinal, Func<(int Precision, int Scale)> digits)
     {
         var id = ((NpgsqlDataReader)reader).GetDataTypeOID(ordinal);
+        if (id == BuiltInTypes.TimeTz) return ColumnType.Text;
         if (id != BuiltInTypes.Numeric) return BuiltInTypes.Find(id, modifier: -1, hasBinaryDecimals: false) ?? ColumnType.Text;
         var (precision, scale) = digits();
         return ScanValues.TypeOf(typeof(decimal), precision, scale);

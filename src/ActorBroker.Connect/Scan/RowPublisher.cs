@@ -74,6 +74,12 @@ internal sealed class RowPublisher
         return verdict;
     }
 
+    /// <summary>Publishes a row from a cursor or a lookup, and so marks it as seen. A scan reports the rows whose key is NULL.</summary>
+    public void PublishFound(string?[] row)
+    {
+        if (Hasher.KeyOf(row) is [_, ..] key) Publish(row, key, isScan: false);
+    }
+
     /// <summary>Publishes a key's deletion, unless the key has been seen.</summary>
     /// <param name="isObsolete">The row is from before a truncate event or a reset, so only its hash is deleted.</param>
     public void DeleteUnseen(byte[] key, bool isObsolete)

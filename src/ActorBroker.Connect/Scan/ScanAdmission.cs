@@ -48,11 +48,7 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
     public async Task DecideAsync(CancellationToken ct)
     {
         if (!_isChanged) return;
-        foreach (var (name, candidate) in _candidates.Where(each => each.Value.Table.Columns.Length > 0))
-        {
-            capture.KnownTables.Stamps[name] = string.Join(' ', candidate.Table.Columns.Select(column => column.Name));
-        }
-
+        FollowHiddenColumns();
         var examined = (await capture.Admission.ExamineAsync(_candidates.Values, ct))
             .ConvertAll(each => each with { Problem = each.Problem ?? RevealedBy(each.Table) });
         var tables = capture.Records.Tables = capture.Admission.Decide(examined, [.. _unmatched, .. _problems.Values], _hasPosition);
@@ -65,6 +61,23 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
 
         (_admitted, _hasPosition, _isChanged) = ([.. tables.Select(table => $"{table}")], true, false);
         capture.KnownTables.Prove(IsAdmitted);
+    }
+
+    /// <summary>A new table may be one that is gone, with other names for its masked columns. It then waits for the operator.</summary>
+    private void FollowHiddenColumns()
+    {
+        var known = capture.KnownTables;
+        foreach (var (name, (table, _, _, _)) in _candidates)
+        {
+            known.Stamps[name] = table.Columns is [] ? null : string.Join(' ', table.Columns.Select(column => column.Name));
+        }
+
+        var added = _candidates.Values.Select(each => each.Table).Where(each => each.Columns is not [] && capture.Progress[each].Id == 0);
+        var lost = known.All.Where(each => _candidates.GetValueOrDefault(each.Name) is { Table.Columns: [] })
+            .Where(each => each.Columns.Select(old => old.Name).Intersect(capture.Settings.Masked)
+                .Any(masked => added.Any(table => table.IndexOf(masked) < 0)))
+            .Select(each => each.Name).ToHashSet();
+        known.Miss(lost.Contains, gap: "gone");
     }
 
     private string? RevealedBy(SourceTable table) => capture.HiddenColumns.IsActive ? capture.HiddenColumns.ProblemWith(table) : null;

@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Capture;
 
@@ -29,8 +30,9 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         }
         catch (Exception cause) when (!ct.IsCancellationRequested)
         {
+            var server = _connection?.DataSource is [_, ..] source ? $" at {source}" : "";
             await DisposeAsync();
-            throw new ConnectorException($"cannot connect to the database: {MessageOf(cause)}", cause);
+            throw new ConnectorException($"cannot connect to the database{server}: {MessageOf(cause)}", cause);
         }
     }
 
@@ -47,6 +49,9 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
             {
                 var chunk = await GuardAsync(() => ReadChunkAsync(reader, statement, chunkRows, ct), ct);
                 isLast = chunk.IsLast;
+
+                // In Firebird, even a statement that has ended keeps its table from being dropped.
+                if (isLast) await command.DisposeAsync();
                 yield return chunk;
             }
         }
@@ -84,8 +89,13 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         if (connection is not null) await IgnoreFailureAsync(connection.DisposeAsync);
     }
 
-    private static string MessageOf(Exception cause) => cause.GetBaseException().Message is var root
-        && !cause.Message.Contains(root, StringComparison.Ordinal) ? $"{cause.Message}: {root}" : cause.Message;
+    /// <summary>Leaves out PostgreSQL's position in our statement, and the socket error 0 of SQL Server's driver.</summary>
+    private static string MessageOf(Exception failure)
+    {
+        var (message, root) = (failure.Message.ReplaceLineEndings("\n").Split("\n\n")[0], failure.GetBaseException());
+        var addsNothing = root is SocketException { ErrorCode: 0 } || failure.Message.Contains(root.Message, StringComparison.Ordinal);
+        return addsNothing ? message : $"{message}: {root.Message}";
+    }
 
     /// <summary>Drivers throw exceptions of many types when they clean up after a broken connection.</summary>
     private static async Task IgnoreFailureAsync(Func<ValueTask> cleanUp) =>

@@ -49,9 +49,9 @@ internal class ScanEngine(ScanDriver driver, string address)
             new ScanColumn(reader.GetName(place), TypeNameOf(reader, place), TypeOf(reader, place, () => DigitsOf(digits.Value, place))))];
     }
 
-    /// <summary>Gives a type to the columns whose declaration does not decide it.</summary>
+    /// <summary>Corrects the columns that cannot be read as the driver describes them.</summary>
     /// <param name="isText">Whether the settings make a column text.</param>
-    public virtual Task<ScanColumn[]> InferTypesAsync(
+    public virtual Task<ScanColumn[]> AdjustAsync(
         ScanConnection connection, Relation relation, ScanColumn[] columns, ScanLayout layout, Func<string, bool> isText,
         CancellationToken ct) => Task.FromResult(columns);
 

@@ -8,6 +8,9 @@ internal sealed record ScanPosition
 {
     public const string Prefix = "scan ";
 
+    /// <summary>With a table, names the offset that says that the settings no longer select it.</summary>
+    public const string DeselectedPrefix = "deselected ";
+
     /// <summary>The keys that are published. The <see cref="HashTopic"/> must have as many.</summary>
     public long Rows { get; init; }
 

@@ -80,13 +80,16 @@ internal sealed class ScanRun : IAsyncDisposable
         ChangeCapture.ThrowIfEncodingChanged(_context.Capture.Context.Name, Settings, _progress, !isFirstStart);
         await _context.Connection.OpenAsync(ct);
         await SelectAsync(ct);
-        RefuseUnusedSettings();
+        UnusedSettings.Refuse(Settings, _scanners.ToDictionary(each => each.Key, each => each.Value.Table), _progress);
         await _context.Admission.DecideAsync(ct);
         ScheduleSnapshots(isFirstStart);
 
         // Deselecting a table ends its alarms. Its hashes stay, so it can return without a truncate event.
-        foreach (var name in _progress.NamesAfter(SnapshotPosition.Prefix).Except(_scanners.Keys))
+        var deselected = _progress.NamesAfter(SnapshotPosition.Prefix).Except(_scanners.Keys).ToList();
+        _progress.Retain(ScanPosition.DeselectedPrefix, deselected);
+        foreach (var name in deselected)
         {
+            _progress[ScanPosition.DeselectedPrefix + name] = "true";
             if (_progress[KnownLosses.NameOf(KnownLosses.HeldDeletes, name)] is not null) ForgetHeldDeletes(name);
             var table = new SourceTable(0, "", name);
             if (_context.Capture.Alarms.HasLoss(table)) _progress[table] = _progress[table] with { IsStale = true };
@@ -107,40 +110,19 @@ internal sealed class ScanRun : IAsyncDisposable
         _selectedAt = Clock.GetTimestamp();
         var (relations, unmatched) = await _selection.SelectAsync(_context.Connection, TableSelection.StoredIn(_progress), ct);
         _context.Admission.SetUnmatched(unmatched);
-        foreach (var relation in relations.Where(each => !_scanners.ContainsKey(each.Name)))
+        relations.RemoveAll(each => _scanners.ContainsKey(each.Name));
+
+        // A new table may be a known one under another name, so the admission must know which of those are gone.
+        foreach (var scanner in _scanners.Values.Where(_ => relations.Count > 0 && Settings.Masked.Count > 0))
+        {
+            await scanner.DescribeAsync(ct);
+        }
+
+        foreach (var relation in relations)
         {
             var publisher = new RowPublisher(_context.Capture, Settings, _topic, _file, _scanners.Count, relation.Name);
             await (_scanners[relation.Name] = new(_context, relation, publisher)).DescribeAsync(ct);
         }
-    }
-
-    /// <summary>Refuses a misspelled name. A table that has lost such a column or matches no wildcard any more must not stop a running
-    /// connector, so each setting is checked only while it is new.</summary>
-    private void RefuseUnusedSettings()
-    {
-        const string CheckedOffset = "checked settings";
-        (string Name, IReadOnlyDictionary<string, string> Entries)[] sections =
-            [("key", Settings.Keys), ("cursor", Settings.Cursors), ("range-column", Settings.RangeColumns)];
-        Dictionary<string, string?> problems = [];
-        foreach (var (name, table) in sections.SelectMany(each => each.Entries.Keys, (each, table) => ($"{each.Name}.{table}", table)))
-        {
-            problems[name] = _scanners.Keys.Contains(table, StringComparer.OrdinalIgnoreCase) ? null
-                : $"the setting {name} names no scanned table: there are {MessageFormat.Shorten(string.Join(", ", _scanners.Keys), 300)}";
-        }
-
-        if (Settings.DefaultCursor is { } cursor)
-        {
-            problems[$"cursor={cursor}"] = _scanners.Values.Any(each => each.Table is null or { Cursor: not null }) ? null
-                : $"the setting cursor names {cursor}, but no scanned table has that column";
-        }
-
-        var known = _progress[CheckedOffset]?.Split('\n') ?? [];
-        if (problems.FirstOrDefault(each => each.Value is not null && !known.Contains(each.Key)).Value is { } problem)
-        {
-            throw new ConnectorException(problem);
-        }
-
-        _progress[CheckedOffset] = problems.Count == 0 ? null : string.Join('\n', problems.Keys);
     }
 
     /// <summary>A request stays in the settings, so its token is stored. Tokens from before an offset reset are ignored.</summary>

@@ -86,7 +86,7 @@ internal sealed class ScanStatements(ScanDriver driver, ScannedTable table)
 
     private ScanStatement Rows(string clauses, params (ScanColumn, string)[] arguments)
     {
-        var names = string.Join(", ", table.Columns.Select(Name));
+        var names = string.Join(", ", table.Columns.Select(column => Name(column) + column.Conversion));
         return new($"SELECT {names} FROM {_from}{clauses}", arguments, table.Columns) { ChecksTypes = true };
     }
 

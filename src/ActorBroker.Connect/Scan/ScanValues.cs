@@ -53,6 +53,7 @@ internal static class ScanValues
         (long number and (0 or 1), DataKind.Boolean) => number == 1 ? "t" : "f",
         (long or int or short or byte or sbyte or ushort or uint or ulong or System.Numerics.BigInteger,
             DataKind.Int16 or DataKind.Int32 or DataKind.Int64 or DataKind.Decimal or DataKind.Float64 or DataKind.String) => Number(value),
+        (double widened, DataKind.Float32) => Number((float)widened),
         (double or float, DataKind.Float32 or DataKind.Float64 or DataKind.String) => Number(value),
         (decimal or double or float, DataKind.Decimal) => DecimalValue.Parse(Number(value)).Text,
         (Guid id, _) => $"{id}",

@@ -14,6 +14,9 @@ internal sealed record ScanColumn(string Name, string TypeName, ColumnType? Type
 {
     /// <summary>Describes an argument or a result of a query of the catalog.</summary>
     public static readonly ScanColumn Text = new("", "", ColumnType.Text);
+
+    /// <summary>Follows the column's name where a row is selected. <see cref="TypeName"/> is that of the result.</summary>
+    public string Conversion { get; init; } = "";
 }
 
 /// <summary>A relation with the columns that it had when its scan began.</summary>

@@ -52,7 +52,7 @@ internal sealed class SqliteEngine(string file) : ScanEngine(Preset, AddressOf(f
         raw.sqlite3_column_decltype(((SqliteDataReader)reader).Handle, ordinal).utf8_to_string() is { } name and not "ANY" ? name : "";
 
     /// <summary>A column without a type gets the widest type among its values, and keeps its last one while it has no values.</summary>
-    public override async Task<ScanColumn[]> InferTypesAsync(
+    public override async Task<ScanColumn[]> AdjustAsync(
         ScanConnection connection, Relation relation, ScanColumn[] columns, ScanLayout layout, Func<string, bool> isText,
         CancellationToken ct)
     {

@@ -8,6 +8,8 @@ namespace ActorBroker.Connect.Scan;
 /// <summary>Asks the database for a relation's columns and key, and chooses the columns that a scan reads.</summary>
 internal sealed class TableDescriber(ChangeCapture capture, ScanSettings settings, ScanConnection connection)
 {
+    private readonly uint _filter = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(settings.Filter ?? ""));
+
     /// <summary>The table without columns. They are numbered as they appear, so after an offset reset it counts as another table.</summary>
     public SourceTable SourceOf(Relation relation) =>
         new(XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.OffsetsId} {relation.Name}")) | 1, "", relation.Name)
@@ -28,7 +30,8 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
         }
 
         var layout = ScanLayout.Parse(capture.Progress[ScanLayout.Prefix + source]);
-        all = await engine.InferTypesAsync(connection, relation, all, layout, column => settings.IsText(source, column), ct);
+        RefuseLostFilter(layout, all);
+        all = await engine.AdjustAsync(connection, relation, all, layout, column => settings.IsText(source, column), ct);
         var (primary, leading) = relation.Query is null ? await engine.PrimaryKeyAsync(connection, relation, ct) : ([], null);
         var (key, cursor) = (KeyOf(relation, all, primary), CursorOf(relation, all));
         var topic = capture.Records.TopicOf(source);
@@ -42,7 +45,7 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
                 + "leave it out with the setting pick, or convert it in a query");
         }
 
-        layout = layout.With(relation.Parts, columns);
+        layout = layout.With(relation.Parts, columns) with { Filter = _filter };
         capture.Progress[ScanLayout.Prefix + source] = $"{layout}";
         source = source with
         {
@@ -55,9 +58,20 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
     private static ScanColumn? Find(ScanColumn[] columns, string name) => Array.Find(columns, column => column.Name == name)
         ?? Array.Find(columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
+    private static ScanColumn? FindOptional(ScanColumn[] columns, string? name) =>
+        name is null or ScanSettings.NoColumn ? null : Find(columns, name);
+
     private static ScanColumn Require(ScanColumn[] columns, string name, string origin) => Find(columns, name)
         ?? throw new TableReadException($"{origin} names {name}, but its columns are "
             + MessageFormat.Shorten(string.Join(", ", columns.Select(each => each.Name)), 300));
+
+    /// <summary>The filter accepts every row of a table that lacks its column, so a rename would publish all of them.</summary>
+    private void RefuseLostFilter(ScanLayout layout, ScanColumn[] columns)
+    {
+        var lost = settings.FilterColumnsIn(layout.Columns.Keys.Except(columns.Select(column => column.Name))).FirstOrDefault();
+        if (lost is null || layout.Filter != _filter) return;
+        throw new TableReadException($"it has lost the column {lost}, so the filter would accept every row: change the setting filter");
+    }
 
     private SourceColumn PublishedAs(SourceTable table, ScanColumn column, int number, bool isKey)
     {
@@ -78,22 +92,14 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
             : Array.ConvertAll(names, name => Require(columns, name, origin));
     }
 
-    private ScanColumn? CursorOf(Relation relation, ScanColumn[] columns) => ScanSettings.EntryOf(settings.Cursors, relation.Name) switch
-    {
-        null => settings.DefaultCursor is { } name ? Find(columns, name) : null,
-        ScanSettings.NoColumn => null,
-        var name => Require(columns, name, $"the setting cursor.{relation.Name}"),
-    };
+    /// <summary>A table that has lost its cursor is scanned without one.</summary>
+    private ScanColumn? CursorOf(Relation relation, ScanColumn[] columns) =>
+        FindOptional(columns, ScanSettings.EntryOf(settings.Cursors, relation.Name) ?? settings.DefaultCursor);
 
     /// <summary>Without an index on the column, each range would read the whole table.</summary>
     private ScanColumn? RangeOf(Relation relation, ScanColumn[] columns, string? indexed)
     {
-        var column = ScanSettings.EntryOf(settings.RangeColumns, relation.Name) switch
-        {
-            null => indexed is null ? null : Find(columns, indexed),
-            ScanSettings.NoColumn => null,
-            var name => Require(columns, name, $"the setting range-column.{relation.Name}"),
-        };
+        var column = FindOptional(columns, ScanSettings.EntryOf(settings.RangeColumns, relation.Name) ?? indexed);
         return column?.Type is null ? null : column;
     }
 }

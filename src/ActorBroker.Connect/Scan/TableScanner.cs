@@ -22,6 +22,7 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
     private const int PausePerScanTime = 9;
     private IAsyncEnumerator<ScanStep>? _scanSteps, _pollSteps;
     private FullScan? _scan;
+    private List<byte[]> _repeated = [];
     private CursorWindow? _cursor;
     private TableReader? _reader;
     private (long At, TimeSpan Pause) _nextScan = (context.Clock.GetTimestamp(), TimeSpan.Zero);
@@ -69,7 +70,9 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
             catch (TableReadException failure)
             {
                 if (!isRetry) continue;
-                context.Admission.Propose(context.Describer.SourceOf(relation), $"{relation.Name} cannot be read: {failure.Message}");
+                var problem = $"{relation.Name} cannot be read: {failure.Message}";
+                if (failure.InnerException is not null && !relation.IsNamed) problem += ". Correct that";
+                context.Admission.Propose(context.Describer.SourceOf(relation), problem);
                 return;
             }
         }
@@ -144,7 +147,8 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
         if (isNew) (_reader, _cursor) = (new(context.Connection, table, context.Settings.RangeRows), null);
 
         // Only a cursor that has been running since the previous scan can have missed a row.
-        _scan = new(context.Capture, context.Settings, _reader!, publisher, IsSnapshotDone ? _cursor : null);
+        _scan = new(context.Capture, context.Settings, _reader!, publisher, IsSnapshotDone ? _cursor : null) { RepeatedBefore = _repeated };
+        _repeated = _scan.Repeated;
         if (table.Cursor is { Type: { } type })
         {
             var highest = await _reader!.ValueAsync(_reader.Statements.CursorMax(), ct);
@@ -161,17 +165,11 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
         _polledAt = context.Clock.GetTimestamp();
         await foreach (var (rows, isLast) in _reader!.ReadAsync(_reader.Statements.Poll(_cursor!.Bound), ct))
         {
-            rows.ForEach(PublishPolled);
+            rows.ForEach(publisher.PublishFound);
             last = rows is [.., var row] ? row[publisher.Table!.CursorIndex] : last;
             if (isLast) _cursor.Advance(last, _polledAt);
             yield return new(rows.Count, HoldsConnection: !isLast);
         }
-    }
-
-    /// <summary>A scan reports the rows whose key is NULL.</summary>
-    private void PublishPolled(string?[] row)
-    {
-        if (publisher.Hasher.KeyOf(row) is [_, ..] key) publisher.Publish(row, key, isScan: false);
     }
 
     private async Task RestartScanAsync()

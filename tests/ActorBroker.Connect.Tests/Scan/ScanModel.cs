@@ -100,18 +100,18 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
             ((string[])["duplicate", "unique"]).Any(word => refused.Message.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 
-    private Task AlterAsync(string statement) => Eventually.TrueAsync(async () =>
+    private Task<string?> AlterAsync(string statement) => Eventually.GetAsync(async () =>
     {
         try
         {
             await database.RunAsync(statement);
-            return true;
+            return null;
         }
-        catch (DbException) when (RetriesDdl)
+        catch (DbException refused) when (RetriesDdl)
         {
-            return false;
+            return refused.Message;
         }
-    }, ConnectHarness.TimeLimit, statement);
+    }, error => error is null, ConnectHarness.TimeLimit, statement);
 
     private Task InsertAsync() => TryAsync(Enumerable.Range(0, 12).SelectMany(_ => (string[])
     [

@@ -16,6 +16,8 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     [InlineData("the setting key.items names code, but its columns are id, name, version", "tables=items", "key.items=code")]
     [InlineData("the setting cursor.item names no scanned table: there are items", "tables=items", "cursor.item=version")]
     [InlineData("the setting cursor names updated, but no scanned table has that column", "tables=items", "cursor=updated")]
+    [InlineData("the setting cursor.items names updated, but items has no such column", "tables=items", "cursor.items=updated")]
+    [InlineData("the setting filter names nme, but no scanned table has that column", "tables=items", "filter=nme = 'a'")]
     [InlineData("add name to the setting mask", "tables=items", "mask=NAME")]
     [InlineData("masked, all keys would be the same", "tables=items", "mask=id")]
     [InlineData("route by a key column", "tables=items", "route=by-{field:name}")]
@@ -171,6 +173,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         Assert.Contains("add later to exclude-tables", await Scan.Operator.ExpectAsync("later cannot be read"), StringComparison.Ordinal);
         await Scan.SetAsync("exclude-tables=later");
         await ExpectCopyAsync();
+        Assert.DoesNotContain("later", (await Scan.Operator.TryAsync("status")).Ok().Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -221,6 +224,86 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
 
         await Scan.Operator.FollowAsync(alarm);
         await Scan.Operator.ExpectEqualAsync(1);
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_deleted_before_a_runs_first_record_is_a_known_loss()
+    {
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await Scan.Operator.RunAsync("restart");
+
+        await Harness.Client.Admin.DeleteTopicAsync($"{Scan.Name}.items");
+        await ChangeAsync("INSERT INTO items VALUES (3, 'fig', 3)");
+
+        await Scan.Operator.FollowAsync("so it lacks rows");
+        await Scan.Operator.ExpectEqualAsync(3);
+    }
+
+    [Fact]
+    public async Task A_renamed_column_of_the_filter_reveals_no_row()
+    {
+        await CreateAsync("tables=items", "filter=name = 'apple'");
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync("ALTER TABLE items RENAME name TO title");
+
+        await Scan.Operator.ExpectAsync("change the setting filter");
+        await Scan.SetAsync("filter=title = 'apple'");
+        await Scan.Operator.ExpectEqualAsync(1);
+        Assert.DoesNotContain(await Scan.EventsAsync("items"), each => each.Contains("pear", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_renamed_table_does_not_reveal_a_renamed_masked_column()
+    {
+        await CreateAsync("tables=*", "mask=name", "interval=5s");
+        await Scan.ScanAsync("items");
+
+        await Shop.RunAsync("BEGIN; ALTER TABLE items RENAME TO goods; ALTER TABLE goods RENAME name TO title; COMMIT");
+
+        var code = (await Scan.Operator.ExpectAsync("mask or pick, and add ")).Split(' ')[5];
+        await Scan.SetAsync("mask=name,title", $"checked-columns={code}", "exclude-tables=items");
+        await Scan.Operator.ExpectEqualAsync(2);
+        Assert.Equal(["id=1 title=*** version=1", "id=2 title=*** version=2"], await Scan.CopyAsync("goods"));
+        Assert.Equal(2, (await Scan.EventsAsync("goods")).Count);
+    }
+
+    [Fact]
+    public async Task A_table_that_loses_its_cursor_is_scanned_without_one()
+    {
+        await CreateAsync("tables=items", "cursor.items=version");
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync("ALTER TABLE items DROP version");
+        await Scan.Operator.RunAsync("restart");
+
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task Keys_that_differ_only_in_their_type_raise_an_alarm_and_do_not_replace_each_other()
+    {
+        await Shop.RunAsync("CREATE TABLE mixed (k PRIMARY KEY, v); INSERT INTO mixed VALUES (1, 'number'), ('1', 'text')");
+
+        await CreateAsync("tables=mixed");
+
+        await Scan.Operator.ExpectAsync("mixed has several rows with 1 in the key k");
+        Assert.Single(await Scan.EventsAsync("mixed"));
+    }
+
+    [Fact]
+    public async Task A_row_that_is_too_large_is_a_known_loss_and_no_dead_letter_to_replay()
+    {
+        await CreateAsync("tables=items");
+
+        await ChangeAsync("UPDATE items SET name = hex(zeroblob(10000000)) WHERE id = 1");
+        await Scan.Operator.ExpectAsync("became a dead letter");
+        await ChangeAsync("UPDATE items SET name = 'short' WHERE id = 1");
+
+        Assert.Contains("do not replay them", (await Scan.ToolAsync("doctor")).Output, StringComparison.Ordinal);
+        await Scan.Operator.FollowAsync("became a dead letter");
+        await Scan.Operator.ExpectEqualAsync(2);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ScanServerTests : IAsyncLifetime
                 "date|'1970-01-01'|'infinity'|1970-01-01", "time|'03:04:05.6'|'00:00'|03:04:05.6",
                 "timestamptz|'2026-03-29 02:30:00.000001+02'|'2026-01-01'|2026-03-29 00:30:00.000001+00", "interval|'1 day'|'2 s'|P1D",
                 "uuid|'00000000-0000-0000-0000-000000000001'|gen_random_uuid()|00000000-0000-0000-0000-000000000001",
-                """jsonb|'{"a": null}'|'null'|{"a": null}""", "int[]|'{1,2}'|'{}'|{1,2}",
+                """jsonb|'{"a": null}'|'null'|{"a": null}""", "int[]|'{1,2}'|'{}'|{1,2}", "timetz|'1:2:3+02'|'0:0+00'|01:02:03+02",
             ]
         },
         {
@@ -33,7 +33,7 @@ public sealed class ScanServerTests : IAsyncLifetime
                 "date|'1970-01-01'|'2026-01-02'|1970-01-01", "time(1)|'-838:59:58.5'|'00:00'|-838:59:58.5",
                 "datetime(6)|'2026-03-29 02:30:00.000001'|'2026-01-01'|2026-03-29 02:30:00.000001",
                 "timestamp|'2026-03-29 02:30:00'|'2026-01-01'|2026-03-29 02:30:00+00", "enum('z','a','m')|'z'|'a'|z",
-                @"varchar(9)|'a\\'|'b'|a\",
+                "float|12345.67|12345.71|12345.67", "float(9,2)|1234572|2|1234572", @"varchar(9)|'a\\'|'b'|a\",
                 "uuid|'00000000-0000-0000-0000-000000000001'|uuid()|00000000-0000-0000-0000-000000000001",
             ]
         },
@@ -175,7 +175,8 @@ public sealed class ScanServerTests : IAsyncLifetime
         var refused = await _scan.TryCreateAsync($"{engine}:{address.Replace("PORT", port, StringComparison.Ordinal)}", "tables=t");
         var misspelled = await _scan.TryCreateAsync($"{engine}:Pasword={{file:password}}", "tables=t");
 
-        Assert.Matches("cannot connect to the database: .*(ORA-50201|ORA-12541|TCP Provider)", refused.FailedWith(1).Error);
+        Assert.DoesNotContain("Success", refused.Error, StringComparison.Ordinal);
+        Assert.Matches($"cannot connect to the database at .*{port}.*(ORA-50201|ORA-12541|not accessible)", refused.FailedWith(1).Error);
         Assert.Contains("refuses, at 'pasword'", misspelled.FailedWith(1).Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", refused.Error + misspelled.Error + worker.Output, StringComparison.Ordinal);
         Assert.Equal(0, await worker.TerminateAsync());
