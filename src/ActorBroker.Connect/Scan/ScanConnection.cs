@@ -16,6 +16,7 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
 {
     private const int ChunkBytes = 8 * ByteSizes.MiB, CatalogChunkRows = 10_000;
     private DbConnection? _connection;
+    private bool _hasRunStatement;
 
     public ScanEngine Engine => engine;
 
@@ -82,6 +83,18 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         return await GuardAsync(() => connection.GetSchemaAsync(collection, ct), ct);
     }
 
+    /// <summary>Call it before a pause. An empty transaction makes the server release the last statement, which would block DDL.</summary>
+    public async Task ReleaseAsync(CancellationToken ct)
+    {
+        if (!engine.DefersClosing || !_hasRunStatement || _connection is not { } connection) return;
+        _hasRunStatement = false;
+        await IgnoreFailureAsync(async () =>
+        {
+            await using var transaction = await connection.BeginTransactionAsync(ct);
+            await transaction.RollbackAsync(ct);
+        });
+    }
+
     /// <summary>Closes the connection. The next statement opens another.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -118,7 +131,7 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
     private DbCommand CommandOf(DbConnection connection, ScanStatement statement)
     {
         var command = connection.CreateCommand();
-        command.CommandText = statement.Sql;
+        (command.CommandText, _hasRunStatement) = (statement.Sql, true);
         engine.Prepare(command);
         foreach (var (index, (column, text)) in statement.Arguments.Index())
         {

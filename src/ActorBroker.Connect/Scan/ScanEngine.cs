@@ -21,6 +21,9 @@ internal class ScanEngine(ScanDriver driver, string address)
     /// <summary>Whether a connection can go on reading a database that has been replaced.</summary>
     public virtual bool ReconnectsForEachScan => false;
 
+    /// <summary>Whether the driver may tell the server only with its next request that a statement is closed, as Firebird's does.</summary>
+    public bool DefersClosing { get; init; }
+
     public virtual DbConnection CreateConnection()
     {
         var connection = driver.Factory.CreateConnection()!;

@@ -16,7 +16,8 @@ internal static partial class ScanEngines
         var prefix = Prefix().Match(from).Groups[1].Value;
         return prefix switch
         {
-            _ when drivers.TryGetValue(prefix, out var driver) => new(driver, AddressOf(context.Settings, $"{prefix}:", driver.Factory)),
+            _ when drivers.TryGetValue(prefix, out var driver) =>
+                new(driver, AddressOf(context.Settings, $"{prefix}:", driver.Factory)) { DefersClosing = true },
             "" => new PostgresEngine(context),
             "mysql" or "mariadb" => new MySqlEngine(context, $"{prefix}:"),
             "sqlite" => new SqliteEngine(context.Settings.AllowedPath(from["sqlite:".Length..])),

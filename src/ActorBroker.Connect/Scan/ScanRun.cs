@@ -61,6 +61,8 @@ internal sealed class ScanRun : IAsyncDisposable
             var waits = _scanners.Values.SelectMany(each => (TimeSpan[])[each.UntilScan, each.UntilPoll]);
             if (waits.Concat([RequestInterval, Settings.Heartbeat]).Min() is { Ticks: > 0 } idle)
             {
+                await _context.Connection.ReleaseAsync(ct);
+
                 // A timer may end a fraction of a millisecond early.
                 await Task.Delay(idle + TimeSpan.FromMilliseconds(1), Clock, ct);
             }

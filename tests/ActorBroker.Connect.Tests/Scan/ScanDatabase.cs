@@ -20,6 +20,12 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
     /// <summary>Names a database of the user's, as the setting <c>from</c> does. The suite creates and drops tables in it.</summary>
     public const string OwnVariable = "ACTORBROKER_SCAN_FROM";
 
+    private static readonly FbTransactionOptions WaitsForLocks = new()
+    {
+        TransactionBehavior = FbTransactionBehavior.ReadCommitted | FbTransactionBehavior.RecVersion | FbTransactionBehavior.Wait,
+        WaitTimeout = TimeSpan.FromSeconds(20),
+    };
+
     private Func<Task> _remove = () => Task.CompletedTask;
 
     public string Engine => engine;
@@ -93,7 +99,13 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
     public async Task RunAsync(params IEnumerable<string> statements)
     {
         await using var connection = await OpenAsync();
-        foreach (var statement in statements) await RunAsync(connection, null, statement);
+        foreach (var statement in statements)
+        {
+            // By default, Firebird's driver refuses to wait for any lock, even for one of the server's garbage collector.
+            await using var waiting = connection is FbConnection firebird ? await firebird.BeginTransactionAsync(WaitsForLocks) : null;
+            await RunAsync(connection, waiting, statement);
+            if (waiting is not null) await waiting.CommitAsync();
+        }
     }
 
     public static async Task RunAsync(DbConnection connection, DbTransaction? transaction, string statement)

@@ -20,9 +20,6 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
 
     private string[] Tables => [_items, _stock, _view];
 
-    /// <summary>These refuse to alter a table that is in use, instead of waiting.</summary>
-    private bool RetriesDdl => database.Engine is ScanDatabase.Firebird or ScanDatabase.Oracle;
-
     private int Key => _random.Next(1, KeysMax);
 
     private string Region => Regions[_random.Next(Regions.Length)];
@@ -100,19 +97,6 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
             ((string[])["duplicate", "unique"]).Any(word => refused.Message.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 
-    private Task<string?> AlterAsync(string statement) => Eventually.GetAsync(async () =>
-    {
-        try
-        {
-            await database.RunAsync(statement);
-            return null;
-        }
-        catch (DbException refused) when (RetriesDdl)
-        {
-            return refused.Message;
-        }
-    }, error => error is null, ConnectHarness.TimeLimit, statement);
-
     private Task InsertAsync() => TryAsync(Enumerable.Range(0, 12).SelectMany(_ => (string[])
     [
         $"INSERT INTO {_items} (id, name, amount, version) VALUES ({Key}, '{Region}', {_random.Next(9)}, {++_version})",
@@ -153,7 +137,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
 
     private async Task AddColumnAsync()
     {
-        await AlterAsync($"ALTER TABLE {_items} ADD extra{++_columns} int");
+        await database.RunAsync($"ALTER TABLE {_items} ADD extra{++_columns} int");
         await TryAsync($"UPDATE {_items} SET extra{_columns} = amount WHERE {Some("id")}");
     }
 
@@ -161,9 +145,9 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
     private async Task RetypeColumnAsync()
     {
         var column = $"extra{++_columns}";
-        await AlterAsync($"ALTER TABLE {_items} ADD {column} int");
+        await database.RunAsync($"ALTER TABLE {_items} ADD {column} int");
         await _scan.ScanAsync(_items);
-        await AlterAsync($"ALTER TABLE {_items} " + database.Engine switch
+        await database.RunAsync($"ALTER TABLE {_items} " + database.Engine switch
         {
             ScanDatabase.Sqlite => $"DROP {column}; ALTER TABLE {_items} ADD {column} varchar(30)",
             ScanDatabase.MariaDb or ScanDatabase.Oracle => $"MODIFY {column} varchar(30)",
@@ -177,13 +161,13 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
     {
         await AddColumnAsync();
         await _scan.ScanAsync(_items);
-        await AlterAsync($"ALTER TABLE {_items} DROP {(database.Engine == ScanDatabase.Firebird ? "" : "COLUMN ")}extra{_columns}");
+        await database.RunAsync($"ALTER TABLE {_items} DROP {(database.Engine == ScanDatabase.Firebird ? "" : "COLUMN ")}extra{_columns}");
     }
 
     private async Task RecreateWithOtherKeyAsync()
     {
-        await AlterAsync($"DROP TABLE {_stock}");
-        await AlterAsync(CreateStock(keyHasRegion: false));
+        await database.RunAsync($"DROP TABLE {_stock}");
+        await database.RunAsync(CreateStock(keyHasRegion: false));
         await InsertAsync();
     }
 

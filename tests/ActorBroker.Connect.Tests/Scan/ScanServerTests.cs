@@ -112,6 +112,22 @@ public sealed class ScanServerTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    public async Task An_idle_connector_does_not_keep_Firebird_from_dropping_its_table()
+    {
+        await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Firebird, _harness.Folder);
+        await using var worker = new TemplateWorker(_harness);
+        await worker.StartAsync(database.Engine);
+        await database.RunAsync("CREATE TABLE items (id int NOT NULL PRIMARY KEY)");
+        (await _scan.TryCreateAsync(database.From, "tables=items", "interval=1h")).Ok();
+        await _scan.ScanAsync("items");
+
+        await database.RunAsync("DROP TABLE items");
+
+        await _scan.ScanAsync("items");
+        await _scan.Operator.ExpectAsync("items cannot be read");
+    }
+
+    [SkippableFact]
     public async Task A_key_that_its_column_can_no_longer_hold_is_deleted_by_a_second_scan()
     {
         await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Postgres, _harness.Folder);
