@@ -21,9 +21,9 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
     public void Propose(SourceTable table, string? problem)
     {
         var (name, before) = ($"{table}", _candidates.GetValueOrDefault($"{table}"));
-        problem ??= !capture.Moves.CanChangeRoute(table) ? null
+        problem = Printable(problem) ?? (!capture.Moves.CanChangeRoute(table) ? null
             : $"the route of {table} depends on a column that can change, and a scan does not know its old value: route by a key column, "
-                + "or set moved-rows=keep if it never changes";
+                + "or set moved-rows=keep if it never changes");
 
         // The cause for which a table was left out may end outside the database, as in the schema registry.
         _isChanged |= !ReferenceEquals(before?.Table, table) || before.Problem != problem || !IsAdmitted(name);
@@ -33,6 +33,7 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
     /// <param name="problem">Null after a scan without one.</param>
     public void Report(string table, string? problem)
     {
+        problem = Printable(problem);
         _isChanged |= _problems.GetValueOrDefault(table) != problem;
         if (problem is null) _problems.Remove(table);
         else _problems[table] = problem;
@@ -79,6 +80,9 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
             .Select(each => each.Name).ToHashSet();
         known.Miss(lost.Contains, gap: "gone");
     }
+
+    /// <summary>A database's error may quote a query, with the secrets that were put into it.</summary>
+    private string? Printable(string? problem) => problem is null ? null : capture.Context.Settings.WithoutSecrets(problem);
 
     private string? RevealedBy(SourceTable table) => capture.HiddenColumns.IsActive ? capture.HiddenColumns.ProblemWith(table) : null;
 }

@@ -47,6 +47,18 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     }
 
     [Fact]
+    public async Task An_alarm_does_not_show_a_secret_of_a_query()
+    {
+        await File.WriteAllTextAsync($"{Harness.Folder}/tenant", "tenant42");
+        await Shop.RunAsync("CREATE TABLE tenant42 (id int)");
+        await CreateAsync("query.q=SELECT id FROM {file:tenant}", "key=id");
+
+        await Shop.RunAsync("DROP TABLE tenant42");
+
+        Assert.Contains("no such table: ***", await Scan.Operator.ExpectAsync("q cannot be read"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_query_reaches_no_other_file()
     {
         using var outside = new TemporaryFolder();
