@@ -1,5 +1,4 @@
 using System.Data;
-using System.Data.Common;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Reflection;
@@ -30,11 +29,8 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
         var address = new MySqlConnectionStringBuilder();
         try
         {
-            // Secrets are resolved after the string is split, because a password may contain semicolons and quotes.
-            var text = settings.Text(setting, $"the database, like '{example}'");
-            var given = WithoutPrefix(settings.Unresolved(setting));
-            var parts = new DbConnectionStringBuilder { ConnectionString = given.StartsWith('{') ? WithoutPrefix(text) : given };
-            foreach (string key in parts.Keys) address[key] = settings.Resolve((string)parts[key]);
+            settings.Text(setting, $"the database, like '{example}'");
+            foreach (var (keyword, value) in ConnectionStrings.PartsOf(settings, setting, prefix)) address[keyword] = value;
             ArgumentException.ThrowIfNullOrEmpty(address.Server);
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException or InvalidOperationException
@@ -64,8 +60,6 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
         (address.Pooling, address.Keepalive, address.UseCompression, address.AllowUserVariables) = (false, 30, false, true);
         (address.TreatTinyAsBoolean, address.GuidFormat, address.NoBackslashEscapes) = (false, MySqlGuidFormat.None, false);
         return address.ConnectionString;
-
-        string WithoutPrefix(string text) => text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : text;
     }
 
     public static string Quote(string name) => $"`{name.Replace("`", "``", StringComparison.Ordinal)}`";

@@ -18,11 +18,8 @@ internal sealed class Database(string address) : IAsyncDisposable
         var address = new NpgsqlConnectionStringBuilder();
         try
         {
-            // Secrets are resolved after the string is split, because a password may contain semicolons and quotes.
-            var text = settings.Text(setting, $"the database, like '{Example}'");
-            var given = settings.Unresolved(setting);
-            var parts = new DbConnectionStringBuilder { ConnectionString = given.StartsWith('{') ? text : given };
-            foreach (string key in parts.Keys) address[key] = settings.Resolve((string)parts[key]);
+            settings.Text(setting, $"the database, like '{Example}'");
+            foreach (var (keyword, value) in ConnectionStrings.PartsOf(settings, setting)) address[keyword] = value;
             ArgumentException.ThrowIfNullOrEmpty(address.Host);
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException)

@@ -39,17 +39,13 @@ internal static partial class ScanEngines
 
     private static string AddressOf(ConnectorSettings settings, string prefix, DbProviderFactory factory)
     {
-        var (address, given) = (factory.CreateConnectionStringBuilder() ?? [], settings.Unresolved(Setting));
+        var address = factory.CreateConnectionStringBuilder() ?? [];
         var keyword = "";
         try
         {
-            // Secrets are resolved after the string is split, because a password may contain semicolons and quotes.
-            var text = given.StartsWith(prefix, StringComparison.Ordinal) ? given : settings.Resolve(given);
-            text = text[prefix.Length..].StartsWith('{') ? settings.Resolve(text) : text;
-            var parts = new DbConnectionStringBuilder { ConnectionString = text[prefix.Length..] };
-            foreach (string key in parts.Keys)
+            foreach (var (key, value) in ConnectionStrings.PartsOf(settings, Setting, prefix))
             {
-                var value = settings.Resolve((string)parts[keyword = key]);
+                keyword = key;
                 address[key] = SecretKeyword().IsMatch(key) ? settings.MarkSecret(value) : value;
             }
         }
