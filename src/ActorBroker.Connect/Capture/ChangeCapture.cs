@@ -18,6 +18,8 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public MaskEntries Masks => field ??= new(new(Context.Settings), Settings, Progress, IgnoresColumnCase);
 
+    public FilterColumns FilterColumns => field ??= new(Context.Settings, Progress);
+
     public TableAdmission Admission => field ??= new(this);
 
     public LostPartitions Partitions => field ??= new(this);
@@ -31,6 +33,14 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     protected virtual bool HasTableIds => true;
 
     protected virtual bool HasPartitions => false;
+
+    /// <summary>Call it before rows with these columns are published.</summary>
+    /// <exception cref="TableProblemException">They would reveal a hidden column, or rows that the filter has dropped.</exception>
+    public void CheckColumns(SourceTable table)
+    {
+        FilterColumns.Check(table);
+        HiddenColumns.Check(table);
+    }
 
     public void Add(in Change change)
     {

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.RegularExpressions;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 
@@ -9,7 +8,7 @@ namespace ActorBroker.Connect.Capture;
 /// <summary>Keeps a column that <c>mask</c> or <c>pick</c> hides from being published under another name.</summary>
 /// <remarks>A table that the <see cref="KnownTables"/> identify must hide what it hid before. Any other table could be one that is lost,
 /// so it waits for the user's confirmation while a lost table has hidden columns.</remarks>
-internal sealed partial class HiddenColumns(
+internal sealed class HiddenColumns(
     FieldRules rules, CaptureSettings settings, SourceProgress progress, KnownTables known, MaskEntries masks)
 {
     private const int ListedMax = 10;
@@ -64,9 +63,6 @@ internal sealed partial class HiddenColumns(
                 + "checked-columns";
     }
 
-    [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
-    private static partial Regex NameInShape();
-
     private void AcceptLost()
     {
         if (Lost is not [_, ..] lost) return;
@@ -95,10 +91,9 @@ internal sealed partial class HiddenColumns(
     private void Adopt(SourceTable table, PublishedColumns? published)
     {
         var at = progress[table];
-        var names = NameInShape().Matches(at.Shape).Select(match => match.Groups[1].Value);
         var columns = at.Shape.Length == 0 || at.Shape == table.Shape ? null
             : published?.Columns.Select(old => new KnownColumn(old.Name, old.Number, old.Name)).ToArray()
-                ?? [.. names.Select(name => new KnownColumn(name, 0, name))];
+                ?? [.. at.ColumnNames().Select(name => new KnownColumn(name, 0, name))];
         if (table.Id != 0 && at.Id == table.Id)
         {
             Store(table, columns is null ? table.Id : published?.Table ?? 0, columns ?? ColumnsOf(table, isInPlace: false));

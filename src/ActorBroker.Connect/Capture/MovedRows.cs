@@ -62,7 +62,7 @@ internal sealed class MovedRows(Transforms transforms, ChangeRecords records, So
 
         // A change of the key is a delete and an insert already.
         bool IsUpdatable(string path) => transforms.MovesRows && !table.IsOutbox
-            && table.Columns.Any(column => !column.IsKey && $"{path}.".StartsWith($"{column.Field}.", StringComparison.Ordinal));
+            && table.Columns.Any(column => !column.IsKey && RecordFields.IsIn(path, column.Field));
     }
 
     private sealed record Dependence(bool IsFiltered, bool IsRouted);

@@ -18,11 +18,14 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     private const string Dropped = $"{KnownLosses.Prefix}dropped ", Route = $"{KnownLosses.Prefix}route ";
     private const int ListedMax = 10;
 
-    /// <summary>The alarms about uncaptured tables and unmatched masks, or null. The framework reports the losses.</summary>
-    public static string? Read(IReadOnlyDictionary<string, string> offsets) =>
-        string.Join("; ", MaskEntries.AlarmsIn(offsets).Prepend(offsets.GetValueOrDefault(Skipped)).OfType<string>()) is [_, ..] text
-            ? text
-            : null;
+    /// <summary>The alarms about uncaptured tables and about settings that name no column, or null. The framework reports the
+    /// losses.</summary>
+    public static string? Read(IReadOnlyDictionary<string, string> offsets)
+    {
+        string?[] alarms =
+            [offsets.GetValueOrDefault(Skipped), .. MaskEntries.AlarmsIn(offsets), offsets.GetValueOrDefault(FilterColumns.AlarmOffset)];
+        return string.Join("; ", alarms.OfType<string>()) is [_, ..] text ? text : null;
+    }
 
     /// <summary>The alarms about tables that the settings select, but the connector does not capture.</summary>
     public static IEnumerable<string> OfUncaptured(IReadOnlyDictionary<string, string> offsets) => offsets

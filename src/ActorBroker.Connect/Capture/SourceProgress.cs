@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Capture;
@@ -8,7 +9,7 @@ namespace ActorBroker.Connect.Capture;
 /// <paramref name="Layout"/> are from the same moment.</param>
 /// <param name="After">The last key that is in the topic; null before the first chunk and after the last.</param>
 /// <param name="IsRepeated">Whether an earlier snapshot has already written all rows.</param>
-internal sealed record SnapshotPosition(
+internal sealed partial record SnapshotPosition(
     bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {
     public const string Prefix = "snapshot ";
@@ -28,7 +29,13 @@ internal sealed record SnapshotPosition(
     /// <summary>The position from which the whole table is read again.</summary>
     public SnapshotPosition Repeated() => this with { IsDone = false, IsRepeated = IsRepeated || IsDone, After = null };
 
+    /// <summary>The names in the <see cref="Shape"/>.</summary>
+    public IEnumerable<string> ColumnNames() => NameInShape().Matches(Shape).Select(match => match.Groups[1].Value);
+
     public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
+
+    [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
+    private static partial Regex NameInShape();
 }
 
 /// <param name="After">The last key that an incremental snapshot has emitted.</param>

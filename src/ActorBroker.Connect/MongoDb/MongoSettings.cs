@@ -48,8 +48,7 @@ internal sealed partial class MongoSettings : CaptureSettings
         Regex.IsMatch(collection, ExpressionOf(pattern), RegexOptions.NonBacktracking);
 
     /// <summary>Whether a field becomes a column. One that <c>pick</c> drops does only if the filter or a route reads it.</summary>
-    public bool Needs(string topic, string field) => _rules.IsPicked(field) || _transforms.FilterFields
-        .Concat(_transforms.RouteFieldsOf(topic)).Any(path => $"{path}.".StartsWith($"{field}.", StringComparison.Ordinal));
+    public bool Needs(string topic, string field) => _rules.IsPicked(field) || _transforms.SelectsBy(topic, field);
 
     /// <summary>The server's own collections, those that $out and renames fill before they replace their target, and the sink's.</summary>
     [GeneratedRegex(@"^(system\.|tmp\.agg_out\.|tmp\w{5}\.(renameCollection|convertToCapped)|actorbroker_positions$)")]

@@ -48,9 +48,10 @@ internal sealed class TableStamps(MySqlCapture capture)
         && before.EndsWith($"{KnownTables.ColumnsMark}{columns}", StringComparison.Ordinal)
         && decimal.Parse(time, CultureInfo.InvariantCulture) >= beganAt);
 
-    /// <inheritdoc cref="HiddenColumns.Check"/>
+    /// <inheritdoc cref="ChangeCapture.CheckColumns"/>
     public async Task CheckAsync(List<SourceTable> tables, CancellationToken ct)
     {
+        tables.ForEach(capture.FilterColumns.Check);
         if (!capture.HiddenColumns.IsActive) return;
         var names = tables.ConvertAll(table => $"{table}");
         await ReadAsync(names, ct);

@@ -172,7 +172,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         }
 
         described = await RelationTable.ReadAsync(capture, known, relation, Transaction, ct);
-        capture.HiddenColumns.Check(described.Table);
+        capture.CheckColumns(described.Table);
         return _relations[id] = described;
     }
 

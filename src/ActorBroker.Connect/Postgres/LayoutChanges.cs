@@ -67,7 +67,7 @@ internal sealed class LayoutChanges(CaptureContext capture)
     {
         layout = await capture.WithTopicAsync(table, layout, ct);
         await Partitions.RecordLossesAsync(table, layout, ct);
-        capture.HiddenColumns.Check(table);
+        capture.CheckColumns(table);
         var at = _progress[table];
         var before = at.Layout ?? layout;
 

@@ -50,6 +50,9 @@ internal sealed class RecordFields
     /// <summary>Whether the record can replace or delete an earlier version of its row.</summary>
     public bool FollowsRow => _envelope is null ? HasKey : _operation == "u" || (HasKey && _operation is "r" or "d");
 
+    /// <summary>Whether a field of a filter or a route is a column, or one of its members.</summary>
+    public static bool IsIn(string path, string column) => $"{path}.".StartsWith($"{column}.", StringComparison.Ordinal);
+
     /// <summary>Only what is the same in every version of the row: its key and topic. The operation is this record's.</summary>
     public RecordFields KeyOnly() => new(this, null);
 
@@ -68,7 +71,7 @@ internal sealed class RecordFields
     /// <summary>Whether the record omits the field's value because it has not changed.</summary>
     public bool IsUnchanged(string path) => HasPlaceholder(path) || (TryMember(_row, RowChange.UnchangedField, out var list)
         && (list is TypedValue { Value: object?[] typed } ? typed : (IEnumerable<object?>?)(list as JsonArray)) is { } names
-        && names.Any(name => $"{path}.".StartsWith($"{name}.", StringComparison.Ordinal)));
+        && names.Any(name => IsIn(path, $"{name}")));
 
     /// <param name="name">A field, a path with dots, <c>_op</c> or <c>_topic</c>.</param>
     /// <returns>False if the field's value is unknown, because the record does not carry it.</returns>

@@ -54,7 +54,13 @@ internal sealed class Transforms
 
     public IReadOnlyCollection<string> FilterFields => _filter?.Fields ?? [];
 
+    public IEnumerable<string> FilterFieldsOfRows => FilterFields.Except(["_op", "_topic"]);
+
     public string[] RouteFieldsOf(string topic) => TemplateOf(topic)?.Fields ?? [];
+
+    /// <summary>Whether the filter or a route reads a column.</summary>
+    public bool SelectsBy(string topic, string column) =>
+        FilterFields.Concat(RouteFieldsOf(topic)).Any(path => RecordFields.IsIn(path, column));
 
     /// <summary>The target that a record would get; null if it would be dropped, or be a dead letter for lack of one.</summary>
     public string? TargetOf(in TransformRecord record)

@@ -55,7 +55,7 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
         var tables = capture.Records.Tables = capture.Admission.Decide(examined, [.. _unmatched, .. _problems.Values], _hasPosition);
         foreach (var table in tables)
         {
-            capture.HiddenColumns.Check(table);
+            capture.CheckColumns(table);
             if (capture.Progress[table].Id == 0) capture.Progress[table] = new(Id: table.Id) { IsStale = capture.Settings.TruncatesFirst };
             capture.Alarms.RaiseIfInherited(table);
         }
@@ -84,5 +84,6 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
     /// <summary>A database's error may quote a query, with the secrets that were put into it.</summary>
     private string? Printable(string? problem) => problem is null ? null : capture.Context.Settings.WithoutSecrets(problem);
 
-    private string? RevealedBy(SourceTable table) => capture.HiddenColumns.IsActive ? capture.HiddenColumns.ProblemWith(table) : null;
+    private string? RevealedBy(SourceTable table) =>
+        capture.FilterColumns.ProblemWith(table) ?? (capture.HiddenColumns.IsActive ? capture.HiddenColumns.ProblemWith(table) : null);
 }

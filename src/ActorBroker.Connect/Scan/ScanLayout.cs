@@ -11,9 +11,6 @@ internal sealed record ScanLayout(string[] Parts, Dictionary<string, NumberedCol
 {
     public const string Prefix = "layout ";
 
-    /// <summary>A hash of the filter with which the table had these columns.</summary>
-    public uint Filter { get; init; }
-
     public static ScanLayout Parse(string? text) =>
         text is null ? new([], [], 0) : JsonSerializer.Deserialize<ScanLayout>(text, JsonText.Options)!;
 

@@ -66,10 +66,7 @@ internal sealed class ScanSettings : CaptureSettings
     /// <summary>The rows of one statement. They are few enough that the throttle's pauses hardly delay a cursor.</summary>
     public int RangeRows => Math.Clamp(Math.Min(RowsPerSecond / RangesPerSecond, ChunkRows), 1, RangeRowsMax);
 
-    public IEnumerable<string> FilterFields => _transforms.FilterFields.Except(["_op", "_topic"]);
-
-    /// <summary>Whether a field of the filter or a route is a column, or one of its members.</summary>
-    public static bool IsIn(string path, string column) => $"{path}.".StartsWith($"{column}.", StringComparison.Ordinal);
+    public IEnumerable<string> FilterFields => _transforms.FilterFieldsOfRows;
 
     /// <summary>Finds a table's entry in a section, also if it is written in another case.</summary>
     public static string? EntryOf(IReadOnlyDictionary<string, string> section, string table) => section.GetValueOrDefault(table)
@@ -79,13 +76,8 @@ internal sealed class ScanSettings : CaptureSettings
     public bool IsPublished(string column) => Rules.IsPicked(column)
         || (Rules.Flattens && Rules.Picked.Any(name => name.StartsWith($"{column}_", StringComparison.Ordinal)));
 
-    /// <summary>Whether the filter or a route reads a column.</summary>
-    public bool SelectsBy(string topic, string column) => _transforms.FilterFields.Concat(_transforms.RouteFieldsOf(topic))
-        .Any(path => IsIn(path, column));
-
-    /// <summary>The columns that the filter reads.</summary>
-    public IEnumerable<string> FilterColumnsIn(IEnumerable<string> columns) =>
-        columns.Where(column => FilterFields.Any(path => IsIn(path, column)));
+    /// <inheritdoc cref="Transforms.SelectsBy"/>
+    public bool SelectsBy(string topic, string column) => _transforms.SelectsBy(topic, column);
 
     public string RoutePatternOf(string topic) => _transforms.RoutePatternOf(topic);
 

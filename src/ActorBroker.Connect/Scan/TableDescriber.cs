@@ -8,8 +8,6 @@ namespace ActorBroker.Connect.Scan;
 /// <summary>Asks the database for a relation's columns and key, and chooses the columns that a scan reads.</summary>
 internal sealed class TableDescriber(ChangeCapture capture, ScanSettings settings, ScanConnection connection)
 {
-    private readonly uint _filter = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(settings.Filter ?? ""));
-
     /// <summary>The table without columns. They are numbered as they appear, so after an offset reset it counts as another table.</summary>
     public SourceTable SourceOf(Relation relation) =>
         new(XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.OffsetsId} {relation.Name}")) | 1, "", relation.Name)
@@ -30,7 +28,6 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
         }
 
         var layout = ScanLayout.Parse(capture.Progress[ScanLayout.Prefix + source]);
-        RefuseLostFilter(layout, all);
         all = await engine.AdjustAsync(connection, relation, all, layout, column => settings.IsText(source, column), ct);
         var (primary, leading) = relation.Query is null ? await engine.PrimaryKeyAsync(connection, relation, ct) : ([], null);
         var (key, cursor) = (KeyOf(relation, all, primary), CursorOf(relation, all));
@@ -45,7 +42,7 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
                 + "leave it out with the setting pick, or convert it in a query");
         }
 
-        layout = layout.With(relation.Parts, columns) with { Filter = _filter };
+        layout = layout.With(relation.Parts, columns);
         capture.Progress[ScanLayout.Prefix + source] = $"{layout}";
         source = source with
         {
@@ -64,14 +61,6 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
     private static ScanColumn Require(ScanColumn[] columns, string name, string origin) => Find(columns, name)
         ?? throw new TableReadException($"{origin} names {name}, but its columns are "
             + MessageFormat.Shorten(string.Join(", ", columns.Select(each => each.Name)), 300));
-
-    /// <summary>The filter accepts every row of a table that lacks its column, so a rename would publish all of them.</summary>
-    private void RefuseLostFilter(ScanLayout layout, ScanColumn[] columns)
-    {
-        var lost = settings.FilterColumnsIn(layout.Columns.Keys.Except(columns.Select(column => column.Name))).FirstOrDefault();
-        if (lost is null || layout.Filter != _filter) return;
-        throw new TableReadException($"it has lost the column {lost}, so the filter would accept every row: change the setting filter");
-    }
 
     private SourceColumn PublishedAs(SourceTable table, ScanColumn column, int number, bool isKey)
     {

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -44,7 +45,7 @@ internal static class UnusedSettings
         if (settings.DefaultCursor is { } cursor) yield return Column("cursor", cursor, table => table.Cursor is not null);
         foreach (var path in settings.FilterFields)
         {
-            yield return Column("filter", path, table => table.Columns.Any(column => ScanSettings.IsIn(path, column.Name)));
+            yield return Column("filter", path, table => table.Columns.Any(column => RecordFields.IsIn(path, column.Name)));
         }
 
         (string, string?) Column(string setting, string name, Func<ScannedTable, bool> hasIt) => ($"{setting}={name}",

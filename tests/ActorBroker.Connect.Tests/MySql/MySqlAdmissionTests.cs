@@ -176,6 +176,32 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         }
     }
 
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_renamed_column_of_the_filter_reveals_no_row(bool isOnlyTable)
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable);
+
+        await FilterScenariosOf(capture).ExpectRenameNoticedAsync(isOnlyTable ? [] : [1]);
+    }
+
+    [SkippableFact]
+    public async Task A_filter_that_names_the_new_column_in_advance_continues_through_the_rename()
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable: true);
+
+        await FilterScenariosOf(capture).ExpectPreparedRenameToContinueAsync();
+    }
+
+    [SkippableFact]
+    public async Task A_filter_that_names_no_column_is_reported()
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable: true);
+
+        await FilterScenariosOf(capture).ExpectMisspelledColumnReportedAsync();
+    }
+
     [SkippableFact]
     public async Task A_mask_that_names_no_column_exactly_is_reported()
     {
@@ -288,4 +314,10 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         await capture.RunAsync("UPDATE visits SET at = '2026-01-02 03:04:05.678'");
         await capture.ExpectHealthyAsync(2);
     }
+
+    private static FilterColumnScenarios FilterScenariosOf(MySqlHarness capture) =>
+        new(capture.Connect, capture.Name, capture.Name, capture.RunAsync);
+
+    private Task<MySqlHarness> StartFilteredAsync(bool isOnlyTable) =>
+        StartAsync(MySqlServers.MariaDb, FilterColumnScenarios.Jobs + (isOnlyTable ? "" : Items), FilterColumnScenarios.Filter);
 }

@@ -100,6 +100,32 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await user.ExpectHealthyAsync();
     }
 
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_renamed_column_of_the_filter_reveals_no_row(bool isOnlyTable)
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable);
+
+        await FilterScenariosOf(capture).ExpectRenameNoticedAsync(isOnlyTable ? [] : [1]);
+    }
+
+    [SkippableFact]
+    public async Task A_filter_that_names_the_new_column_in_advance_continues_through_the_rename()
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable: true);
+
+        await FilterScenariosOf(capture).ExpectPreparedRenameToContinueAsync();
+    }
+
+    [SkippableFact]
+    public async Task A_filter_that_names_no_column_is_reported()
+    {
+        await using var capture = await StartFilteredAsync(isOnlyTable: true);
+
+        await FilterScenariosOf(capture).ExpectMisspelledColumnReportedAsync();
+    }
+
     [SkippableFact]
     public async Task A_mask_that_names_no_column_exactly_is_reported()
     {
@@ -170,6 +196,17 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         Assert.Equal("""{"pin":"***"}""", published.Value);
         Assert.DoesNotContain(published.Headers, header => header.Key is "pin" or "renamed");
         await user.ExpectHealthyAsync();
+    }
+
+    private FilterColumnScenarios FilterScenariosOf(CaptureHarness capture) =>
+        new(shared.Harness, capture.Name, "public", capture.RunAsync);
+
+    private async Task<CaptureHarness> StartFilteredAsync(bool isOnlyTable)
+    {
+        var tables = FilterColumnScenarios.Jobs + (isOnlyTable ? "" : CaptureHarness.Items);
+        var capture = await CaptureHarness.CreateAsync(server, shared, tables);
+        await StartAsync(capture, isOnlyTable ? [1] : [1, 1], FilterColumnScenarios.Filter);
+        return capture;
     }
 
     private async Task<RemedyDriver> StartAsync(CaptureHarness capture, long[] rows, params string[] settings)

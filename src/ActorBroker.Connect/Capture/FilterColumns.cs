@@ -1,0 +1,75 @@
+using System.IO.Hashing;
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Capture;
+
+/// <summary>Watches the columns that the setting <c>filter</c> reads. A condition accepts every row of a table that lacks its column, so a
+/// rename or a misspelled name would publish all of them.</summary>
+internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress progress)
+{
+    public const string AlarmOffset = "unmatched filter";
+
+    /// <summary>With a table, names the offset that has its <see cref="Published"/> columns.</summary>
+    private const string Prefix = "filtered ";
+
+    private readonly IEnumerable<string> _fields = new Transforms(settings).FilterFieldsOfRows;
+    private readonly uint _filter = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(settings.OptionalText(RecordFilter.Setting) ?? ""));
+
+    /// <summary>Applies a changed filter, and raises or ends the alarm about the fields that no table has.</summary>
+    /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
+    public void Begin(IReadOnlyList<SourceTable> tables)
+    {
+        if (!_fields.Any()) progress.Retain(Prefix, []);
+        foreach (var table in tables.Where(table => PublishedOf(table) is null))
+        {
+            Store(table, [.. ReadIn(table).Intersect(progress[table].ColumnNames())]);
+        }
+
+        // The fields of an outbox are those of its payloads, and a table without columns could not be read.
+        var areColumnsKnown = tables is not [] && tables.All(table => table is { IsOutbox: false, Columns: not [] });
+        var unmatched = _fields.Where(path => !tables.Any(table => table.Columns.Any(column => RecordFields.IsIn(path, column.Field))));
+        progress[AlarmOffset] = !areColumnsKnown || !unmatched.Any() ? null
+            : $"the setting filter names {string.Join(", ", unmatched)}, which no captured table has as a column, so that drops no row: "
+                + "correct or remove it, and run `connect snapshot` for each table that has published unwanted rows";
+    }
+
+    /// <summary>Call it before rows with these columns are published.</summary>
+    /// <exception cref="TableProblemException">They lack a column of the filter.</exception>
+    public void Check(SourceTable table)
+    {
+        if (ProblemWith(table) is { } problem) throw new TableProblemException($"{table}", new(problem));
+        Store(table, ReadIn(table));
+    }
+
+    public string? ProblemWith(SourceTable table)
+    {
+        var (before, now) = (PublishedOf(table)?.Columns ?? [], ReadIn(table));
+
+        // A filter that has named the new column in advance reads as many columns as before.
+        if (now.Length >= before.Length) return null;
+
+        // Changes from before the rename may still be unpublished, so the old condition must stay for now.
+        return $"{table} has lost the column {string.Join(", ", before.Except(now))}, so the filter would accept every row: change the "
+            + "setting filter to `(OLD CONDITION) and (NEW CONDITION)`, or remove the condition if the column was dropped";
+    }
+
+    private string[] ReadIn(SourceTable table) =>
+    [
+        .. from column in table.Columns
+        where !table.IsOutbox && _fields.Any(path => RecordFields.IsIn(path, column.Field))
+        select column.Name,
+    ];
+
+    /// <returns>Null if the filter has changed since, which is how the user accepts a lost column.</returns>
+    private Published? PublishedOf(SourceTable table) => progress[Prefix + table] is { } text
+        && JsonSerializer.Deserialize<Published>(text, JsonText.Options) is { } published && published.Filter == _filter ? published : null;
+
+    private void Store(SourceTable table, string[] columns) =>
+        progress[Prefix + table] = columns is [] ? null : JsonSerializer.Serialize(new Published(_filter, columns), JsonText.Options);
+
+    /// <summary>The columns that a filter has read in a table's last records.</summary>
+    /// <param name="Filter">A hash of the setting.</param>
+    private sealed record Published(uint Filter, string[] Columns);
+}
