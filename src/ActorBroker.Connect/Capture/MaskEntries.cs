@@ -10,7 +10,10 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
     private const string AlarmOffset = "unmatched masks";
 
     public static IEnumerable<string?> AlarmsIn(IReadOnlyDictionary<string, string> offsets) =>
-        [offsets.GetValueOrDefault(AlarmOffset), AlarmOf([.. MaskUsage.MissedIn(offsets)], "no published record has had as a field")];
+    [
+        offsets.GetValueOrDefault(AlarmOffset),
+        MaskUsage.AlarmOf([.. MaskUsage.MissedIn(offsets)], "no published record has had as a field"),
+    ];
 
     /// <summary>Raises or ends the alarm about the entries that match no column of the selected tables.</summary>
     public void Match(IReadOnlyList<SourceTable> tables)
@@ -38,7 +41,7 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
 
         // An empty collection has only its key.
         progress[AlarmOffset] = tables.All(each => each.Columns.Length <= 1) ? null
-            : AlarmOf(unmatched, "no captured table has as a column");
+            : MaskUsage.AlarmOf(unmatched, "no captured table has as a column");
     }
 
     /// <returns>Null unless an entry evidently means a column whose values would be published.</returns>
@@ -49,10 +52,6 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
         where Means(entry, table, column) && !rules.Masked.Contains(column.Name) && IsPublished(table, column)
         select $"the setting mask names {entry}, which does not hide the column {column.Name} of {table}, because it takes exact column "
             + $"names, for all tables and before any rename: add {column.Name} to the setting mask").FirstOrDefault();
-
-    private static string? AlarmOf(List<string> entries, string finding) => entries is [] ? null
-        : $"the setting mask names {string.Join(", ", entries)}, which {finding}, so that hides nothing: "
-            + "correct or remove it; records that are already published stay as they are";
 
     private bool Names(string entry, SourceTable table) => table.Columns.Any(column => column.Name == entry || IsMember(entry, column));
 

@@ -130,12 +130,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
             measured = measured with { Lag = lag with { Alarm = rejected } };
         }
 
-        if (measured.Losses is { } losses)
-        {
-            var known = measured.Lag ?? new(0, KnownLosses.UnknownLag);
-            measured = measured with { Lag = known with { Alarm = known.Alarm is { } other ? $"{other}; {losses}" : losses } };
-        }
-
+        measured = measured.WithAlarm(measured.Losses, KnownLosses.UnknownLag);
         if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
         _status = _status with { Lag = measured.Lag };
         if (measured is { Error: null, Lag: null or { Amount: 0 } }) _lastProgressAt = Clock.GetTimestamp();

@@ -17,6 +17,11 @@ internal sealed record LagMeasured(
 
     /// <summary>The alarm about <see cref="KnownLosses"/>, which is known even if the measurement failed.</summary>
     public string? Losses { get; init; }
+
+    /// <summary>Appends an alarm, unless it is null.</summary>
+    /// <param name="unit">That of the lag of 0 which carries the alarm if no lag was measured.</param>
+    public LagMeasured WithAlarm(string? alarm, string unit) => alarm is null ? this
+        : this with { Lag = (Lag ?? new(0, unit)) with { Alarm = Lag?.Alarm is { } other ? $"{other}; {alarm}" : alarm } };
 }
 
 /// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from
@@ -28,6 +33,8 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private readonly SourceResources _resources = new(workerContext.Client, workerContext.Catalog, description);
     private readonly LossCopies _copies = new(workerContext.Client, workerContext.Catalog, description);
     private bool _reportsWaits;
+
+    private MaskWatch Masks => field ??= new(_resources);
 
     /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
     public async Task RunAsync(Action<Progressed> onProgress, CancellationToken ct)
@@ -53,6 +60,9 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         {
             await using var transactions = new ConnectorTransactions(workerContext, description, common, onProgress, task);
             await transactions.TakeOverAsync(ct);
+
+            // A source that copies tables compares the mask with their columns.
+            if (connector is not SourceConnector { StoresLosses: true }) Masks.Follow(common.Transforms.Rules);
             await (connector is SourceConnector source ? RunSourceAsync(source, common, transactions, ct)
                 : connector is SelfRunningConnector selfRunning ? selfRunning.RunAsync(transactions, ct)
                 : new SinkRun(workerContext, (SinkConnector)connector, common, transactions, _copies).RunAsync(ct));
@@ -86,6 +96,8 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                 {
                     measured = measured with { Lag = lag with { Waiting = null } };
                 }
+
+                measured = measured.WithAlarm(await Masks.AlarmAsync(limit.Token), "records");
             });
         }
         catch (ConnectorException failure)

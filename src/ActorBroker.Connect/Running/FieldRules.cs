@@ -16,6 +16,9 @@ internal sealed class FieldRules(ConnectorSettings settings)
 
     public bool IsEmpty => !Flattens && Picked.Count + Masked.Count + Renames.Count == 0;
 
+    /// <summary>Whether the rules were applied to a whole row, so that <see cref="HasMatched"/> means something.</summary>
+    public bool HasSeenRow { get; set; }
+
     public bool IsPicked(string name) => Picked.Count == 0 || Picked.Contains(name);
 
     /// <summary>Tests whether a field that a record has is masked, and remembers that for <see cref="HasMatched"/>.</summary>

@@ -212,6 +212,7 @@ internal sealed class Transforms
             record.TypedValue = RowProjection.IsEnvelope(typed.Type, record.Headers)
                 ? Project(typed, _envelopes, RowProjection.OfEnvelope)
                 : Project(typed, _rows, RowProjection.OfRow);
+            Rules.HasSeenRow = true;
         }
         else if (content is JsonObject whole)
         {
@@ -219,6 +220,7 @@ internal sealed class Transforms
             JsonNulls.Mark(whole, jsonNulls);
             JsonNode?[] rows = RowChange.IsEnvelope(whole, record.Headers) ? [whole["before"], whole["after"]] : [whole];
             foreach (var row in rows) problem = _json.ApplyToRow(row) ?? problem;
+            Rules.HasSeenRow |= rows[^1] is JsonObject;
             if (jsonNulls is not []) record.Headers = JsonNulls.Replace(record.Headers!, JsonNulls.MarksIn(whole));
             record.Value = JsonText.BytesOf(whole);
             if (record.TypedValue is { } json) record.TypedValue = json with { Value = JsonText.TextOf(whole) };
