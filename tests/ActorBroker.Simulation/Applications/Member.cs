@@ -85,6 +85,10 @@ internal sealed class Member : IDisposable
         // Without a group, no rebalance waits for a missing topic.
         BrokerException when wasRecreated && _model.Way.IsAlone() => true,
 
+        // A query refuses an offset that was stored for the deleted journal.
+        ArgumentException refusal when wasRecreated && _model.Way == WayToConsume.Projection =>
+            refusal.Message.Contains("from another topic", StringComparison.Ordinal),
+
         // A topology does not start without its topics.
         UnknownTopicOrPartitionException when wasRecreated && _model.Way == WayToConsume.Topology => true,
         BrokerUnavailableException { WasNeverAvailable: true } => !wasCalm,

@@ -144,7 +144,8 @@ internal sealed class ReplicaCheck(ScriptContext run)
         // Some replicas may have compacted the predecessor of a lost record, and others not.
         var isEqual = run.TopicsOf(name.Topic) is [{ WasCompacted: true } topic]
             ? LogBytes.HaveSameState(LogBytes.FromCommonStart(logs, Math.Max(start, topic.LastLossFrom)))
-            : IsCompacted(name.Topic) ? LogBytes.HaveSameState(logs)
+            : IsCompacted(name.Topic)
+                ? LogBytes.HaveSameState(TrashNames.IsHiddenName(name.Topic) ? LogBytes.FromCommonStart(logs, start) : logs)
             : LogBytes.AreSame(logs, start, offset => WasGivenUp(name, offset, offset + 1));
         if (!isEqual && !Nodes.SelectMany(node => node.Alarms).Any(alarm => alarm.Topic == name.Topic && IsOfLostMarker(alarm)))
         {

@@ -37,14 +37,16 @@ internal sealed class SteadyFaultCheck(ScriptContext run, Verdict verdict, Write
             else successes.Add(run.World.Now);
         }
 
-        // A promoted topic has only as many replicas as its source.
-        var hasLostOnlyReplica = run.Cluster.Nodes.Length > 1 && run.Cluster.Image.Partition(topic.Partition)?.Replicas is [var only]
-            && run.Budget.Faulty.Any(node => node.Id == only);
+        // A promoted topic has only as many replicas as its source. A topic has two while a removed node is being replaced, and keeps two
+        // if it was created then.
+        var replicas = run.Cluster.Image.Partition(topic.Partition)?.Replicas ?? [];
+        var hasTooFew = run.Cluster.Nodes.Length > 1 && (replicas.Length == 1 || (replicas.Length == 2 && run.Budget.MustBeAvailable));
+        var hasLostMajority = hasTooFew && run.Budget.Faulty.Any(node => replicas.Contains(node.Id));
 
         // Beyond the budget, only an outage that lasts needs an alarm.
         var gap = LongestGap(successes, from, from + Observation);
         var isUnavailable = run.Budget.MustBeAvailable ? gap > GapMax : !successes.Exists(time => time > from);
-        if (isUnavailable && !hasLostOnlyReplica)
+        if (isUnavailable && !hasLostMajority)
         {
             run.Report(SymptomKind.Stop, topic.Name, $"no write succeeds for {gap.TotalSeconds:0.0} s: {lastFailure}");
         }
