@@ -134,7 +134,8 @@ internal sealed class ClusterNode
         {
             if (await Task.WhenAny(connecting, ended) == ended)
             {
-                throw new MultiNodeException($"{Role} ended before it had begun. Its last lines:\n{Process.Tail()}");
+                var what = ended.IsFaulted ? $"was not ready within {timeout.TotalSeconds} s" : "ended before it had begun";
+                throw new MultiNodeException($"{Role} {what}. Its last lines:\n{Process.Tail()}");
             }
 
             await connecting;
