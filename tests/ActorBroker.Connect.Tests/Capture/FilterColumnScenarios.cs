@@ -21,7 +21,10 @@ internal sealed class FilterColumnScenarios(ConnectHarness harness, string conne
     {
         await User.RunAsync("pause");
         await run(Migration);
-        await User.RunAsync("resume");
+
+        // With no other table to continue, the connector stops, and the command may already report that.
+        var resumed = await User.TryAsync("resume");
+        if (others is not []) resumed.Ok();
 
         await User.ExpectAsync("jobs has lost the column st");
         await User.RunAsync("restart", "--set", Both);
