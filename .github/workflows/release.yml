@@ -36,7 +36,7 @@ jobs:
           global-json-file: global.json
       - uses: actions/setup-node@v4
         with:
-          node-version: 20.20.2
+          node-version: 26.15.1
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-version: 2.9.0-0

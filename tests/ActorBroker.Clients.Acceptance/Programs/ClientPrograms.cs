@@ -12,7 +12,7 @@ internal static class ClientPrograms
 
     /// <summary>Installs all npm packages at once, because npm removes packages that the command does not name.</summary>
     private const string NpmInstall =
-        "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
+        "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@2 s3rver";
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string> Installed = new(FindInstalled);

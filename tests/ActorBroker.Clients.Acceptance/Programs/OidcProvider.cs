@@ -18,7 +18,7 @@ internal sealed class OidcProvider : IAsyncDisposable
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly string Module = Path.Combine(ClientPrograms.Folder, "oidc/node_modules/oidc-provider/lib/index.js");
     private static readonly ClientProgram Package = new("oidc-provider",
-        "npm install --prefix artifacts/clients/oidc --no-save --no-package-lock oidc-provider@8",
+        "npm install --prefix artifacts/clients/oidc --no-save --no-package-lock oidc-provider@9",
         () => Task.FromResult(File.Exists(Module)));
 
     private readonly Options _options;

@@ -18,7 +18,7 @@ public sealed class SinkServers : IAsyncLifetime, IDisposable
     private const string AccessKey = "test-access", SecretKey = "test-secret", Region = "us-east-1";
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
     private static readonly ClientProgram Azurite = new(
-        "Azurite", "npm install --prefix artifacts/clients/azure --no-save azurite@3.37",
+        "Azurite", "npm install --prefix artifacts/clients/azure --no-save azurite@3.38",
         () => Task.FromResult(File.Exists(AzuriteScript)));
 
     private readonly string _folder = Directory.CreateDirectory($"{Path.GetTempPath()}actorbroker-sinks-{Guid.NewGuid():N}").FullName;
