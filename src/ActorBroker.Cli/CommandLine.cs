@@ -78,7 +78,8 @@ internal static class CommandLine
             await io.Error.WriteLineAsync(
                 failure is OperationCanceledException
                     ? "interrupted"
-                    : $"{io.ErrorPalette.Paint("error:", TextStyle.Bad)} {ErrorText.Of(failure)}");
+                    : $"{io.ErrorPalette.Paint("error:", TextStyle.Bad)} {ErrorText.Of(failure)}",
+                CancellationToken.None);
             return failure is UsageException or InvalidBackupPathException ? WrongUsage : Failed;
         }
     }

@@ -29,7 +29,7 @@ internal static class ConnectCommand
             catch (Exception cause) when (cause is NodeStartException or ConfigurationException)
             {
                 var reported = cause is SettingsException setting ? NodeConfig.InvalidSettingError(setting, options(parsed)) : cause;
-                await errors.WriteLineAsync($"actorbroker-node: {reported.Message}").ConfigureAwait(false);
+                await errors.WriteLineAsync($"actorbroker-node: {reported.Message}", CancellationToken.None).ConfigureAwait(false);
                 return 1;
             }
         });

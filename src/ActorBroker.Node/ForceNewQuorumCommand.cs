@@ -23,7 +23,7 @@ internal static class ForceNewQuorumCommand
             }
             catch (NodeStartException cause)
             {
-                await errors.WriteLineAsync($"actorbroker-node: {cause.Message}").ConfigureAwait(false);
+                await errors.WriteLineAsync($"actorbroker-node: {cause.Message}", CancellationToken.None).ConfigureAwait(false);
                 return 1;
             }
         });

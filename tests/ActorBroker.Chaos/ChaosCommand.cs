@@ -45,7 +45,7 @@ internal static class ChaosCommand
             when (broken is Xunit.Sdk.XunitException or MultiNodeException or AggregateException or TimeoutException
                 or Client.BrokerException)
         {
-            await Console.Error.WriteLineAsync($"BROKEN: {broken}\nagain: chaos {plan}");
+            await Console.Error.WriteLineAsync($"BROKEN: {broken}\nagain: chaos {plan}", CancellationToken.None);
             return 1;
         }
     }

@@ -23,7 +23,7 @@ public sealed class BenchSuiteTests
         Assert.Contains("serves no CreateTopics: topic ", output, StringComparison.Ordinal);
         Assert.Contains("serves no DeleteTopics: topic ", output, StringComparison.Ordinal);
         Assert.Contains("and without flush.messages=1", output, StringComparison.Ordinal);
-        var medians = output.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonDocument.Parse(line).RootElement)
+        var medians = output.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonElement.Parse(line))
             .Where(line => line.TryGetProperty("median", out _))
             .ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
         Assert.Equal(

@@ -99,7 +99,8 @@ internal sealed class BenchTopic : IAsyncDisposable
                 await _warnings.WriteLineAsync(
                     $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with "
                         + $"{MessageFormat.Count(response.Partitions.Count, "partition")} instead of {partitions}"
-                    + string.Concat(configs?.Select(each => $", and without {each.Key}={each.Value}") ?? []));
+                    + string.Concat(configs?.Select(each => $", and without {each.Key}={each.Value}") ?? []),
+                    cancellationToken);
                 return;
             }
 

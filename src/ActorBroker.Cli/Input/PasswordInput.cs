@@ -13,12 +13,12 @@ internal static class PasswordInput
     {
         if (io.IsInputTerminal)
         {
-            await io.Error.WriteAsync($"password of {user}: ".AsMemory(), cancellation);
+            await io.Error.WriteAsync($"password of {user}: ", cancellation);
             await io.Error.FlushAsync(cancellation);
         }
 
         var password = io.IsInputTerminal ? ReadFromTerminal() : await FirstLineAsync(io.Input, cancellation);
-        if (io.IsInputTerminal) await io.Error.WriteLineAsync();
+        if (io.IsInputTerminal) await io.Error.WriteLineAsync(cancellation);
         return password.Length > 0
             ? password
             : throw new CliException($"there is no password for {user}: type it, or send it as the first line of the standard input");

@@ -14,18 +14,18 @@ internal static class JsonDefaults
     private static readonly JsonSerializerOptions ReadingExactly = Create(ignoresCase: false, SetHiddenProperties, OmitFields);
     private static readonly JsonSerializerOptions Writing = Create(ignoresCase: false, OmitFields);
 
-    public static JsonTypeInfo<T> ForWriting<T>() => (JsonTypeInfo<T>)Writing.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> ForWriting<T>() => Writing.GetTypeInfo<T>();
 
     public static JsonTypeInfo<T> ForReading<T>()
     {
         try
         {
-            return (JsonTypeInfo<T>)Reading.GetTypeInfo(typeof(T));
+            return Reading.GetTypeInfo<T>();
         }
         catch (InvalidOperationException)
         {
             // Two members differ only in case, such as "e" and "E" in some market data feeds.
-            return (JsonTypeInfo<T>)ReadingExactly.GetTypeInfo(typeof(T));
+            return ReadingExactly.GetTypeInfo<T>();
         }
     }
 

@@ -11,7 +11,7 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerializer<T>, IDese
     private readonly JsonTypeInfo<T>? _read;
 
     public JsonSerde(JsonSerializerOptions options)
-        : this((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)))
+        : this(options.GetTypeInfo<T>())
     {
     }
 

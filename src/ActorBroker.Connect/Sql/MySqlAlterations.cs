@@ -29,8 +29,12 @@ internal sealed class MySqlAlterations(MySqlDatabase database, string address, T
     private async Task WatchAsync(MySqlDatabase watcher, int session, Task statement)
     {
         var isWaitingSql = $"SELECT 1 FROM information_schema.processlist WHERE id = {session} AND state LIKE 'Waiting for%lock'";
-        for (var waits = 0; await Task.WhenAny(statement, Task.Delay(LookInterval, clock)) != statement;)
+        var waits = 0;
+        while (true)
         {
+            await statement.WaitAsync(LookInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (statement.IsCompleted) return;
+
             waits = await watcher.QueryAsync(isWaitingSql, CancellationToken.None) is [] ? 0 : waits + 1;
             if (waits > 1) await watcher.QueryAsync($"KILL QUERY {session}", CancellationToken.None);
         }

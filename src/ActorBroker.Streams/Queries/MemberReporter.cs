@@ -60,7 +60,7 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
     /// <summary>Deletes this member's report, so that no more queries are routed to it.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAny(WriteAsync(null), Task.Delay(PublishTimeout, options.Clock)).ConfigureAwait(false);
+        await WriteAsync(null).WaitAsync(PublishTimeout, options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -47,7 +47,7 @@ public static class FailoverDrill
                 }
 
                 await Task.WhenAll(byPort.Values.Select(program => program.Ready)).WaitAsync(ct);
-                await output.WriteLineAsync($"3 application nodes keep {Accounts} accounts in the brokers at {addresses}.");
+                await output.WriteLineAsync($"3 application nodes keep {Accounts} accounts in the brokers at {addresses}.", ct);
                 await DrillAsync(host.Services.GetRequiredService<ActorSystem>(), byPort, kafka, output, ct);
             }
             finally
@@ -69,13 +69,13 @@ public static class FailoverDrill
         await AwaitRegionsAsync(region, ct);
         var receipts = await DepositAsync(region, phase: 0, ct);
         var victim = receipts.CountBy(receipt => receipt.Port).Where(node => byPort.ContainsKey(node.Key)).MaxBy(node => node.Value);
-        await output.WriteLineAsync($"Killing an application node with {victim.Value} accounts.");
+        await output.WriteLineAsync($"Killing an application node with {victim.Value} accounts.", ct);
         var depositing = DepositAsync(region, phase: 1, ct);
         byPort[victim.Key].Kill();
         await depositing;
 
         var leader = (await client.Admin.FindTopicAsync(Events, ct))!.Partitions.First(each => each.Leader != NodeId.None).Leader.Value;
-        await output.WriteLineAsync($"Killing broker {leader}, which leads a partition of {Events}.");
+        await output.WriteLineAsync($"Killing broker {leader}, which leads a partition of {Events}.", ct);
         depositing = DepositAsync(region, phase: 2, ct);
         byPort[kafka[leader - 1]].Kill();
         receipts = await depositing;
@@ -86,7 +86,7 @@ public static class FailoverDrill
         }
 
         await AuditAsync(client, ct);
-        await output.WriteLineAsync($"All balances are right, and {Events} has each of the {Accounts * Deposits} deposits once.");
+        await output.WriteLineAsync($"All balances are right, and {Events} has each of the {Accounts * Deposits} deposits once.", ct);
     }
 
     /// <summary>Until the other nodes have registered, every account would start on this one.</summary>

@@ -58,7 +58,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
             T[] found = [.. await find()], missing = [.. expected.Except(found)];
             if (missing.Length == 0 && found.Length == expected.Count)
             {
-                await output.WriteLineAsync($"{found.Length,8} {what}");
+                await output.WriteLineAsync($"{found.Length,8} {what}", ct);
                 return;
             }
 

@@ -70,7 +70,7 @@ public sealed class Shop : IAsyncDisposable
             if (i == orders / 3)
             {
                 victim.Kill();
-                await _output.WriteLineAsync($"{i} orders so far. Node {victim.Id} is killed, and the shop goes on.");
+                await _output.WriteLineAsync($"{i} orders so far. Node {victim.Id} is killed, and the shop goes on.", ct);
             }
 
             _sold.Add(Customers.OrderOf(_sold.Count + 1));
@@ -79,7 +79,7 @@ public sealed class Shop : IAsyncDisposable
         }
 
         await victim.StartAsync(_nodes, ct);
-        await _output.WriteLineAsync($"{orders} orders for {_sold.Sum(order => order.Total)} in all. Node {victim.Id} is back.");
+        await _output.WriteLineAsync($"{orders} orders for {_sold.Sum(order => order.Total)} in all. Node {victim.Id} is back.", ct);
     }
 
     /// <summary>Waits until all results of the orders have arrived, and prints their counts.</summary>
@@ -133,8 +133,8 @@ public sealed class Shop : IAsyncDisposable
         _services.Add(Pipelines.SalesPerMinute().RunAsync(_system, ct: _end.Token));
         _services.Add(Pipelines.FraudAlarm().RunAsync(_system, ct: _end.Token));
         _services.Add(Shipping.RunAsync(Client, _end.Token));
-        await _output.WriteLineAsync($"The shop is open. Watch it at {ConsoleAddress} or with: actorbroker top -b {_nodes[0].Kafka}");
+        await _output.WriteLineAsync($"The shop is open. Watch it at {ConsoleAddress} or with: actorbroker top -b {_nodes[0].Kafka}", ct);
         await _output.WriteLineAsync(
-            $"Query it: actorbroker query -b {_nodes[0].Kafka} \"select country, sum(total) from {Names.Orders} group by 1\"");
+            $"Query it: actorbroker query -b {_nodes[0].Kafka} \"select country, sum(total) from {Names.Orders} group by 1\"", ct);
     }
 }

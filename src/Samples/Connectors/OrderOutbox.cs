@@ -57,7 +57,7 @@ internal static class OrderOutbox
             await AwaitRunningAsync(catalog, connector, ct);
             await PlaceAsync(database, "ada", 12.50m, ct);
             var placed = await consumer.FirstAsync(ct);
-            await output.WriteLineAsync($"{topic.Name} {placed.Key} {placed.Value}");
+            await output.WriteLineAsync($"{topic.Name} {placed.Key} {placed.Value}", ct);
         }
         finally
         {

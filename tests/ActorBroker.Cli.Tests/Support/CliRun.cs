@@ -10,7 +10,7 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
 
     public string[] Lines => Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    public IReadOnlyList<JsonElement> Json => [.. Lines.Select(line => JsonDocument.Parse(line).RootElement)];
+    public IReadOnlyList<JsonElement> Json => [.. Lines.Select(line => JsonElement.Parse(line))];
 
     public static Task<CliRun> OfAsync(params string[] args) => WithInputAsync([], args);
 

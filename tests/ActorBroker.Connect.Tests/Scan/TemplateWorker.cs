@@ -20,7 +20,7 @@ internal sealed class TemplateWorker(ConnectHarness harness) : IAsyncDisposable
 
     private string Project => $"{_folder.Path}/Worker";
 
-    private string Built => $"{Project}/bin/{Configuration}/net10.0";
+    private string Built => $"{Project}/bin/{Configuration}/net11.0";
 
     /// <summary>Replaces the harness's worker.</summary>
     /// <param name="database">oracle, sqlserver or firebird.</param>

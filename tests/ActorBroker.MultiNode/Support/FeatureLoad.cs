@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;

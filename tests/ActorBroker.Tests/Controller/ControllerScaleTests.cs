@@ -42,7 +42,7 @@ public sealed class ControllerScaleTests
         var topics = new TopicCommands(_leader);
         long[] bytes = [.. Enumerable.Range(1000, 2000).Select(number => BytesAllocatedBy(() => Create(topics, $"t.{number}", 1)))];
 
-        Assert.InRange(bytes[^100..].Min(), 0, 2 * bytes[100..200].Min());
+        Assert.InRange(bytes.TakeLast(100).Min(), 0, 2 * bytes.Take(100..200).Min());
         var leaders = _leader.Committed.Topics.Values.CountBy(topic => topic.Partitions[0].Leader);
         Assert.Equal([666, 667, 667], leaders.Select(node => node.Value).Order());
     }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using ActorBroker;
 using Microsoft.AspNetCore.Mvc.Testing;
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using ActorBroker;
 using ActorBroker.Client.Schemas;
 using Akka.Actor;

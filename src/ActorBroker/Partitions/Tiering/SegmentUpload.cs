@@ -80,7 +80,7 @@ internal sealed class SegmentUpload(ManifestEditor editor, TierResources resourc
         return (segment, content);
     }
 
-    private async Task PutAsync(RemoteExtent segment, Memory<byte> content, byte[] rented)
+    private async Task PutAsync(RemoteExtent segment, ReadOnlyMemory<byte> content, byte[] rented)
     {
         try
         {

@@ -83,15 +83,16 @@ internal sealed class KeyIndexMemory(long bytesMax)
     /// <summary>Takes cached pages back, and clears their places.</summary>
     public void ReleasePages(Span<byte[]?> pages)
     {
-        foreach (ref var page in pages)
+        foreach (var page in pages)
         {
             if (page is not null)
             {
                 _freePages.Enqueue(page);
                 Interlocked.Add(ref _cachedBytes, -RunPage.Bytes);
-                page = null;
             }
         }
+
+        pages.Clear();
     }
 
     /// <summary>Keeps a job from using the file name of an abandoned job that is still running.</summary>
