@@ -1,12 +1,13 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
 
 /// <summary>Reports the end of a connection's input only after its last bytes have been examined. Kestrel would otherwise discard a whole
 /// request whose client has closed right after sending it, as a browser that quits does.</summary>
-internal sealed class LingeringInput(IDuplexPipe transport) : PipeReader, IDuplexPipe
+internal sealed class LingeringInput(IDuplexPipe transport, CancellationToken closed) : PipeReader, IDuplexPipe
 {
     /// <summary>Null until the input has ended.</summary>
     private SequencePosition? _end;
@@ -16,9 +17,17 @@ internal sealed class LingeringInput(IDuplexPipe transport) : PipeReader, IDuple
 
     public PipeWriter Output => transport.Output;
 
+    /// <summary>Is cancelled when either side closes the connection, which <see cref="HttpContext.RequestAborted"/> no longer shows.
+    /// </summary>
+    public CancellationToken Closed => closed;
+
     public static ConnectionDelegate Before(ConnectionDelegate serve) => connection =>
     {
-        connection.Transport = new LingeringInput(connection.Transport);
+        var input = new LingeringInput(connection.Transport, connection.ConnectionClosed);
+        connection.Features.Set(input);
+
+        // Kestrel begins no request once this token is cancelled, so it must learn of the close from the input alone.
+        (connection.Transport, connection.ConnectionClosed) = (input, CancellationToken.None);
         return serve(connection);
     };
 

@@ -36,7 +36,7 @@ internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
         if (pause < PauseMax) _budget.Spend(1 + (bodyBytes / BytesPerRequest), now);
         if (pause == TimeSpan.Zero) return;
 
-        var aborted = http.RequestAborted;
+        var aborted = http.Features.Get<LingeringInput>()?.Closed ?? http.RequestAborted;
         if (ForwardedClients.IsForwarded(http.Request))
         {
             http.Response.OnStarting(PauseAsync);
