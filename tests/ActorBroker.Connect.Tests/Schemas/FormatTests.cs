@@ -198,6 +198,16 @@ public sealed class FormatTests
     }
 
     [Fact]
+    public void The_descriptor_of_the_deepest_text_is_accepted()
+    {
+        const int Messages = 31;
+        var (open, close) = (string.Concat(Enumerable.Repeat("message M {", Messages)), new string('}', Messages));
+        var text = new ProtobufSchema($"syntax = \"proto3\"; {open} int32 a = 1 [deprecated = true]; {close}", []);
+
+        Assert.Equal(text.Canonical, new ProtobufSchema(text.Serialized, []).Canonical);
+    }
+
+    [Fact]
     public void Long_reference_chain_does_not_overflow_the_stack()
     {
         var links = Enumerable.Range(1, 4000);

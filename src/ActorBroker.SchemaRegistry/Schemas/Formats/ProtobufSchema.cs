@@ -13,10 +13,16 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     /// <summary>The parser resolves a name along every path through public imports, so their number must be small.</summary>
     private const int PublicImportsMax = 16;
+
+    /// <summary>The reader of descriptors rethrows an error at every level, which takes about 18 KB of stack each time. Its own limit of
+    /// 512 levels would overflow the stack. A text, with its 32 nested brackets, needs fewer than this.</summary>
+    private const int DescriptorDepthMax = 48;
     private readonly FileDescriptorSet _files = new();
     private readonly Dictionary<string, FileDescriptorProto> _filesByMessage = [];
     private string _anyContents = "";
     private int _publicImports;
+
+    static ProtobufSchema() => FileDescriptorSet.Serializer.MaxDepth = DescriptorDepthMax;
 
     public ProtobufSchema(string text, IEnumerable<Import> imports)
     {
