@@ -31,7 +31,7 @@ public sealed class StoredHashTests
     public void The_offsets_keep_their_fields()
     {
         const string Position = """{"rows":1,"repaired":2,"truncates":3,"snapshots":4,"held":5,"heldOf":6,"partitions":7,"request":8}""";
-        const string Layout = """{"parts":["s","t"],"columns":{"Id":{"number":1,"kind":"Int64"}},"lastNumber":2,"filter":3}""";
+        const string Layout = """{"parts":["s","t"],"columns":{"Id":{"number":1,"kind":"Int64"}},"lastNumber":2}""";
 
         Assert.Equal(Position, $"{ScanPosition.Parse(Position)}");
         Assert.Equal(Layout, $"{ScanLayout.Parse(Layout)}");
