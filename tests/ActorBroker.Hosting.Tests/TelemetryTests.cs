@@ -41,7 +41,7 @@ public sealed class TelemetryTests(RegistryNode node)
         await Task.WhenAll(running, app.StopAsync());
 
         var path = PathOf(handled).Select(span => span.DisplayName).Where(name => name is not ("select" or "to shouts"));
-        Assert.Equal(["handle HI", "process shouts", "process words", "send words", "Microsoft.AspNetCore.Hosting.HttpRequestIn"], path);
+        Assert.Equal(["handle HI", "process shouts", "process words", "send words", "POST /"], path);
         Assert.Equal("send words", PathOf(append).ElementAt(1).DisplayName);
         var (send, process) = (await SpanAsync("send words"), await SpanAsync("process shouts"));
         Assert.Equal((ActivityKind.Producer, ActivityKind.Consumer), (send.Kind, process.Kind));

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Numerics;
 using System.Text.Json;
@@ -23,7 +24,7 @@ public sealed class JsonEventTests(BrokerFixture broker)
         [
             (new Order { Payment = new Card(1, "4242") }, @"JsonDerivedType.*\$\.Payment"),
             (new Order { Way = new Road() }, @"JsonDerivedType.*\$\.Way"),
-            (new Order { Labels = new HashSet<string> { "gift" } }, @"\$\.Labels.*concrete"),
+            (new Order { Labels = FrozenSet.Create("gift") }, @"\$\.Labels.*concrete"),
             (new Order { Extras = new() { ["note"] = "text" } }, @"declare its type.*\$\.Extras"),
             (new Order { Steps = new([1, 2]) }, @"use a list.*\$\.Steps"),
             (new Order { Total = 5 }, @"JsonConverter.*\$\.Total"),
@@ -54,6 +55,7 @@ public sealed class JsonEventTests(BrokerFixture broker)
             new Converted(new Card(1, "4242"), [new Sku("tea")]),
             new Order { Payment = new(1), Steps = new([1]), Extras = new() { ["note"] = JsonSerializer.SerializeToElement(1) } },
             new Order { Extras = new(StringComparer.OrdinalIgnoreCase) },
+            new Labelled(new HashSet<string> { "gift" }),
             new Drawn(new Circle(2), [1, 2], [3], (4, "four"), new("five", 5), Tuple.Create(6)),
         ];
         await using var app = await StartAsync(events);
@@ -98,8 +100,10 @@ public sealed class JsonEventTests(BrokerFixture broker)
     private sealed record Road : IWay;
 
     private sealed record Order(
-        Payment? Payment = null, IWay? Way = null, IReadOnlySet<string>? Labels = null, Dictionary<string, object>? Extras = null,
+        Payment? Payment = null, IWay? Way = null, FrozenSet<string>? Labels = null, Dictionary<string, object>? Extras = null,
         Stack<int>? Steps = null, BigInteger? Total = null);
+
+    private sealed record Labelled(IReadOnlySet<string> Labels);
 
     [JsonDerivedType(typeof(Circle), "circle")]
     private abstract record Shape;

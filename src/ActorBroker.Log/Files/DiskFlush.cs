@@ -6,7 +6,7 @@ namespace ActorBroker.Log.Files;
 
 #pragma warning disable RS0030 // the one place that flushes a real disk
 
-/// <summary>Flushes files and directories, and checks the result. On Unix, .NET 10 reports a failed fsync as a success.</summary>
+/// <summary>Flushes files and directories, and checks the result.</summary>
 /// <remarks>Never repeat a failed flush: the kernel reports a lost write once, and then treats its pages as clean. For that reason the
 /// exception does not carry the error number, so that a failed flush is not mistaken for a full disk, which is recoverable.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]

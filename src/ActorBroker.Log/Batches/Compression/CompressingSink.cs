@@ -48,7 +48,7 @@ internal sealed class CompressingSink(CompressionCodec codec, int level, int pla
     {
         _gzip ??= GzipCodec.Compress(level, _output);
         _gzip.Write(piece);
-        if (isLast) GzipCodec.Complete(_gzip, _output);
+        if (isLast) _gzip.Dispose();
         return piece.Length;
     }
 }

@@ -55,19 +55,10 @@ internal static class GzipCodec
         }
     }
 
-    /// <summary>Starts a compression stream. Finish it with <see cref="Complete"/>.</summary>
+    /// <summary>Starts a compression stream. Disposing it writes its end.</summary>
     /// <param name="level">1 (fast) to 9 (small), or −1: 6.</param>
     public static GZipStream Compress(int level, OutputBuffer output) =>
         new(new BufferStream(output), new ZLibCompressionOptions { CompressionLevel = level });
-
-    public static void Complete(GZipStream gzip, OutputBuffer output)
-    {
-        gzip.Dispose();
-        if (output.Total > 0) return;
-
-        // .NET writes nothing for empty input, so write an empty member.
-        Check.That(output.TryWrite([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0]));
-    }
 
     private static bool TrySkipHeader(ref ReadOnlySpan<byte> input)
     {
