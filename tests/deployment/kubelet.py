@@ -80,12 +80,17 @@ class Kubelet:
         is_graceful = self._is_running and pod not in self.crashed
         if is_graceful:
             pod.pre_stop()
-            self.stops.append((ordinal, sorted(other for other, each in list(self.cluster.pods.items()) if each.is_ready)))
+            self.stops.append((ordinal, self._ready_besides(ordinal)))
         pod.stop(is_graceful)
         with self._lock:
             del self.cluster.pods[ordinal]
         with contextlib.suppress(urllib.error.HTTPError):    # the garbage collector may have been faster
             self.api.call("DELETE", f"{CORE}/pods/{pod.name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+
+    def _ready_besides(self, ordinal):
+        """Probes the pods now, because a hook can return between two periodic probes."""
+        running = {other: pod for other, pod in list(self.cluster.pods.items()) if other != ordinal and pod.process.poll() is None}
+        return sorted(other for other, pod in running.items() if pod.probe("readinessProbe"))
 
     def _report(self, name, phase, is_ready):
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
