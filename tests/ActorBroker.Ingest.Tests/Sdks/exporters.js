@@ -4,7 +4,7 @@ const api = require('@opentelemetry/api');
 const { resourceFromAttributes } = require('@opentelemetry/resources');
 const { LoggerProvider, SimpleLogRecordProcessor } = require('@opentelemetry/sdk-logs');
 const { AggregationType, MeterProvider, MetricReader } = require('@opentelemetry/sdk-metrics');
-const { BasicTracerProvider, SimpleSpanProcessor } = require('@opentelemetry/sdk-trace-base');
+const { SimpleSpanProcessor, TracerProvider } = require('@opentelemetry/sdk-trace');
 
 const [httpUrl, grpcUrl] = process.argv.slice(2);
 const resource = resourceFromAttributes({ 'service.name': 'shop', 'host.cores': 2 });
@@ -16,8 +16,8 @@ function exportersOf(signal, name, path) {
 }
 
 async function exportSpanAndLog() {
-  const spanProcessors = exportersOf('trace', 'OTLPTraceExporter', '/v1/traces').map(each => new SimpleSpanProcessor(each));
-  const tracing = new BasicTracerProvider({ resource, spanProcessors });
+  const spanProcessors = exportersOf('trace', 'OTLPTraceExporter', '/v1/traces').map(exporter => new SimpleSpanProcessor({ exporter }));
+  const tracing = new TracerProvider({ resource, spanProcessors });
   const parent = { traceId: '5b8efff798038103d269b633813fc60c', spanId: 'eee19b7ec3c1b174', traceFlags: 1 };
   const context = api.trace.setSpanContext(api.ROOT_CONTEXT, parent);
   const span = tracing.getTracer('library', '1.2').startSpan(
@@ -25,7 +25,7 @@ async function exportSpanAndLog() {
   span.setAttributes({ large: 2 ** 53 - 1, ratio: 0.5, list: ['a', 'b'] }).addEvent('paid', { ok: true }, [1700000000, 1e6]);
   span.setStatus({ code: api.SpanStatusCode.ERROR, message: 'no stock' }).end([1700000000, 25e5]);
 
-  const processors = exportersOf('logs', 'OTLPLogExporter', '/v1/logs').map(each => new SimpleLogRecordProcessor(each));
+  const processors = exportersOf('logs', 'OTLPLogExporter', '/v1/logs').map(exporter => new SimpleLogRecordProcessor({ exporter }));
   const logging = new LoggerProvider({ resource, processors });
   logging.getLogger('library').emit({
     severityNumber: 17, severityText: 'error', eventName: 'declined', body: { card: { last: 4242 } }, attributes: { text: 'grüß 😀' }, context,
