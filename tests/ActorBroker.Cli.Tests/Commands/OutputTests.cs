@@ -33,10 +33,10 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     /// <summary>Runs the real program, because the risk arises at process start: the .NET runtime reuses the file descriptor of a closed
-    /// standard stream for a file of its own.</summary>
+    /// standard stream for a file of its own. With a closed input, the runtime does not start at all.</summary>
     [Theory]
-    [InlineData("<&-", "produce")]
-    [InlineData("<&- >&- 2>&-", "produce")]
+    [InlineData("</dev/null", "produce")]
+    [InlineData("</dev/null >&- 2>&-", "produce")]
     [InlineData(">&-", "consume")]
     public async Task A_closed_stream_is_an_empty_one(string closed, string command)
     {
