@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using System.Text;
 using Npgsql.Replication;
 
 namespace ActorBroker.Connect.Postgres;
@@ -25,14 +25,9 @@ internal static class ServerHistory
         if (system != server.SystemId || server.Timeline == 1) return null;
 
         // Each line holds a parent timeline, the LSN of the switch, and the reason.
-        var history = (string)(await ReadSingleRow(replication, $"TIMELINE_HISTORY {server.Timeline}", ct))[1];
+        var history = Encoding.UTF8.GetString((await replication.TimelineHistory(server.Timeline, ct)).Content);
         return history.Split('\n').Any(
             line => line.Split('\t') is [var left, var switchLsn, ..] && left == timeline
                 && ChangePosition.Lsn(switchLsn) >= position.Commit) ? now : null;
     }
-
-    /// <summary>The private method behind <see cref="ReplicationConnection.TimelineHistory"/>, which fails in Npgsql 10 because it expects
-    /// bytes where servers send text.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern Task<object[]> ReadSingleRow(ReplicationConnection connection, string command, CancellationToken ct);
 }
