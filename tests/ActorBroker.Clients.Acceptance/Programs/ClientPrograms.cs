@@ -67,6 +67,7 @@ internal static class ClientPrograms
     {
         ["NODE_PATH"] = $"{Path.Combine(Installed.Value, "node_modules")}:{Environment.GetEnvironmentVariable("NODE_PATH")}",
         ["KAFKAJS_NO_PARTITIONER_WARNING"] = "1",
+        ["NODE_OPTIONS"] = "--disable-warning=TimeoutNegativeWarning",    // kafkajs sets such a timer whenever it is not throttled
     };
 
     /// <summary>Where java finds the compiled program and Kafka's client.</summary>
