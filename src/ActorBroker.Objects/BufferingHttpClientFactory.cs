@@ -40,8 +40,8 @@ internal sealed class BufferingHttpClientFactory : HttpClientFactory, IDisposabl
                 owner._bucketRegion = region;
             }
 
-            if (response.IsSuccessStatusCode && request.Method == HttpMethod.Get && request.RequestUri!.Query.Length == 0
-                || request.Method == HttpMethod.Head)
+            var isListing = request.RequestUri!.Query.Contains("list-type=", StringComparison.Ordinal);
+            if ((response.IsSuccessStatusCode && request.Method == HttpMethod.Get && !isListing) || request.Method == HttpMethod.Head)
             {
                 return response;    // an object's content, which the store reads asynchronously
             }
