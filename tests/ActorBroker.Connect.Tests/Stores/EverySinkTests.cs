@@ -104,7 +104,9 @@ public sealed class EverySinkTests(
             "partitions=2", "mask=pin")));
         foreach (var capture in captures) await Harness.StatusAsync(capture, status => status.Records == 6 * tables.Length);
         await using var sink = await (copy with { Settings = [.. copy.Settings, "mask=code"] }).StartAsync(Harness);
-        await sink.ExpectCopiedAsync(12 * tables.Length);
+        await sink.StatusAsync(status => status.Lag is { Amount: 0, Waiting: null, Alarm: { } alarm }
+            && alarm.StartsWith("the setting mask names code", StringComparison.Ordinal));
+        Assert.Equal(12 * tables.Length, (await sink.CountEqualAsync()).Sum());
 
         foreach (var table in tables)
         {

@@ -85,7 +85,7 @@ internal sealed partial class RemedyDriver(ConnectHarness harness, string name) 
 
     private Task<CliRun> ToolAsync(string[] words) => CliRun.OfAsync([.. words, "-b", harness.Node.Bootstrap, "--timeout", "90"]);
 
-    private async Task<IEnumerable<long>> CountEqualAsync()
+    public async Task<IEnumerable<long>> CountEqualAsync()
     {
         var results = await VerifyAsync();
         Assert.All(results, result => Assert.True(result is { Error: null, Different: 0 }, $"{result} {string.Join(", ", result.Keys)}"));
