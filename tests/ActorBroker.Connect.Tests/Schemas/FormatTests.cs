@@ -194,7 +194,10 @@ public sealed class FormatTests
                         (byte)((length >> 7) | 0x80),
                         (byte)(length >> 14),
                     });
-        Assert.Throws<RegistryException>(() => Parse("PROTOBUF", Convert.ToBase64String([.. bytes])));
+
+        var error = Assert.Throws<RegistryException>(() => Parse("PROTOBUF", Convert.ToBase64String([.. bytes])));
+
+        Assert.Contains("more than 48 nested levels in its descriptor. Simplify it", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,8 +42,11 @@ internal sealed partial class ProtoText
 
     public static void Limit(int count, int max, string what)
     {
-        if (count > max) throw new FormatException($"it has more than {max} {what}. Simplify it, or split it by references.");
+        if (count > max) throw TooMany(max, what);
     }
+
+    public static FormatException TooMany(int max, string what) =>
+        new($"it has more than {max} {what}. Simplify it, or split it by references.");
 
     [GeneratedRegex(
         """//[^\r\n]*|/\*(?s:.*?)(\*/|\z)|"(?>[^"\\\r\n]|\\[^\r\n])*"|'(?>[^'\\\r\n]|\\[^\r\n])*'|[\w.+-]+|\S""",

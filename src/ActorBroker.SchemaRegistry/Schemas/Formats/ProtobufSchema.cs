@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using Google.Protobuf.Reflection;
+using ProtoBuf.Meta;
 using Error = ProtoBuf.Reflection.Error;
 
 namespace ActorBroker.Connect.Schemas.Formats;
@@ -87,6 +88,18 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     private static string Serialize(FileDescriptorProto file) => Convert.ToBase64String(BytesOf(file));
 
+    private static FileDescriptorProto Deserialize(string base64)
+    {
+        try
+        {
+            return FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>((ReadOnlyMemory<byte>)Convert.FromBase64String(base64));
+        }
+        catch (InvalidOperationException cause) when (cause.Message.Contains(nameof(TypeModel.MaxDepth), StringComparison.Ordinal))
+        {
+            throw ProtoText.TooMany(DescriptorDepthMax, "nested levels in its descriptor");
+        }
+    }
+
     /// <summary>Java's serializer before 7.9 writes a map as a nested message with the <c>map_entry</c> option. The parser reports an error
     /// for that option but still applies it, so the error can be ignored.
     /// </summary>
@@ -108,8 +121,7 @@ internal sealed class ProtobufSchema : IParsedSchema
     {
         if (Base64.IsValid(schema))
         {
-            var file = FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>(
-                (ReadOnlyMemory<byte>)Convert.FromBase64String(schema));
+            var file = Deserialize(schema);
             file.Name = name;
             _files.Files.Add(file);
             return file;
