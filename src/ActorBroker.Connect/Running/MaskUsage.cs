@@ -34,7 +34,7 @@ internal static class MaskUsage
     /// <returns>Null without entries.</returns>
     public static string? AlarmOf(List<string> entries, string finding) => entries is [] ? null
         : $"the setting mask names {string.Join(", ", entries)}, which {finding}, so that hides nothing: "
-            + "correct or remove it; records that are already published stay as they are";
+            + "correct or remove it, unless the field is still to come; records that are already published stay as they are";
 
     private static bool HasRows(SourceBatch batch, string[] tables) => Enumerable.Range(0, batch.Records.Count).Any(i =>
         !batch.Details[i].IsMetadata && batch.Records[i].Partition != SourceBatch.AllPartitions
