@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Cli;
 
-/// <summary>Detects closed standard streams (<c>&lt;&amp;-</c>). On Unix, the runtime then reuses their descriptors for internal files, on
-/// which a read blocks forever.</summary>
+/// <summary>Detects closed standard streams (<c>&gt;&amp;-</c>). On Unix, the runtime then reuses their descriptors for internal files, on
+/// which a read blocks forever and a write does harm.</summary>
 internal static partial class StandardStream
 {
     private const int GetFlags = 1;       // F_GETFD, fcntl(2)

@@ -17,7 +17,7 @@ internal sealed class LingeringInput(IDuplexPipe transport, CancellationToken cl
 
     public PipeWriter Output => transport.Output;
 
-    /// <summary>Is cancelled when either side closes the connection, which <see cref="HttpContext.RequestAborted"/> no longer shows.
+    /// <summary>Is cancelled when either side closes the connection, which <see cref="HttpContext.RequestAborted"/> does not show.
     /// </summary>
     public CancellationToken Closed => closed;
 

@@ -105,7 +105,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Administration/Lineage/LineageReader.cs", "parallel requests add their warnings"),
             new Allowance(Cli, "single questions and counts need no actor"),
             new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
-        new("unchecked flush", @"\bFlushToDisk\(|\.Flush\(\s*[^)\s]*(flushToDisk|true|[iI]sDurable)", "DiskFlush, which sees errors",
+        new("unchecked flush", @"\bFlushToDisk\(|\.Flush\(\s*[^)\s]*(flushToDisk|true|[iI]sDurable)", "DiskFlush, which is never retried",
             new Allowance("src/ActorBroker.Log/Files/DiskFlush.cs", "Windows reports the error")),
         new("reader whose error is ignored", @"\bnew RecordReader\((?!((?!\n    \})[\s\S])*(\.(Find)?Error\b|\brecords[,)]))",
             "foreach, which throws at an undecodable record, or check its Error",
