@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
@@ -136,7 +137,8 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
         var segment = Assert.Single(_cluster.SegmentsIn("partitions/orders-0"));
         var flushed = await File.ReadAllBytesAsync(segment);
         await _cluster.WriteAsync("lost");
-        await RebootFromAsync(Snapshot("running"), () => File.WriteAllBytes(segment, flushed));
+        await SnapshotRunningNodeAsync();
+        await RebootFromRunningNodeAsync(() => File.WriteAllBytes(segment, flushed));
         Assert.Equal("0=a 1=b 2=c ", await _cluster.ReadAsync("orders"));
 
         Assert.Equal(["orders-0 from 3"], RangesOf(Assert.Single(await AlarmsAsync())));
@@ -232,13 +234,24 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
             .Where(range => !range.StartsWith("__", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
     ];
 
+    private static bool IsCopiedAsEmpty(string file) => new FileInfo(file).Length == 0 || file.EndsWith("lock", StringComparison.Ordinal);
+
+    private static string[] FingerprintOf(params string[] folders) =>
+    [
+        .. folders.SelectMany(folder => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)).Order(StringComparer.Ordinal)
+            .Select(file => $"{file} {Convert.ToHexString(SHA256.HashData(IsCopiedAsEmpty(file) ? [] : File.ReadAllBytes(file)))}"),
+    ];
+
+    /// <summary>Replaces the folder <paramref name="to"/>.</summary>
     private static void Copy(string from, string to)
     {
+        if (Directory.Exists(to)) Directory.Delete(to, recursive: true);
+        Directory.CreateDirectory(to);
         foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
         {
             var target = Path.Combine(to, Path.GetRelativePath(from, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            if (new FileInfo(file).Length == 0 || file.EndsWith("lock", StringComparison.Ordinal)) File.WriteAllBytes(target, []);
+            if (IsCopiedAsEmpty(file)) File.WriteAllBytes(target, []);
             else File.Copy(file, target);
         }
     }
@@ -258,16 +271,32 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
             .All(each => each.Replicas.All(replica => replica.UploadPendingBytes == 0)));
     }
 
-    private string Snapshot(string name)
+    /// <summary>Copies what a power failure would leave now. The node writes in the background, so a copy counts only if no file has
+    /// changed meanwhile. It includes the object store, which would otherwise show later metadata, and thus a rollback.</summary>
+    private Task SnapshotRunningNodeAsync() => Eventually.TrueAsync(() =>
     {
-        Copy(Data, _outside[name]);
-        return _outside[name];
-    }
+        try
+        {
+            var before = FingerprintOf(Data, Store);
+            Copy(Data, _outside["running"]);
+            Copy(Store, _outside["running-store"]);
+            return before.SequenceEqual(FingerprintOf(Data, Store));
+        }
+        catch (IOException)
+        {
+            return false;    // the node is replacing a file
+        }
+    });
+
+    private Task RebootFromRunningNodeAsync(Action? change = null) => RebootFromAsync(_outside["running"], () =>
+    {
+        Copy(_outside["running-store"], Store);
+        change?.Invoke();
+    });
 
     private async Task RebootFromAsync(string snapshot, Action? change = null)
     {
         await _cluster.StopAsync();
-        Directory.Delete(Data, recursive: true);
         Copy(snapshot, Data);
         change?.Invoke();
         _files.Boot += " and a reboot";
@@ -279,17 +308,18 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
         await _cluster.CreateOrdersAsync();
         await _cluster.SucceedAsync("topics create carts --partitions 1");
         await _cluster.ProduceAsync("carts", ["a"]);
-        var onDisk = Snapshot("running");
+        await SnapshotRunningNodeAsync();
         await _cluster.WriteAsync("unflushed");
-        await RebootFromAsync(onDisk);
-        await Eventually.TrueAsync(async () => await AlarmsAsync() is [var alarm] && RangesOf(alarm).Length == 2);
+        await RebootFromRunningNodeAsync();
+        await Eventually.GetAsync(AlarmsAsync, alarms => alarms is [var alarm] && RangesOf(alarm).Length == 2);
     }
 
     /// <summary>Returns the node to its present state after a change, and waits for the alarm.</summary>
     private async Task GoBackAsync(string name, Func<Task> change)
     {
         await _cluster.StopAsync();
-        var older = Snapshot(name);
+        var older = _outside[name];
+        Copy(Data, older);
         await _cluster.StartAsync();
         await change();
         await RebootFromAsync(older);
