@@ -253,6 +253,9 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         await capture.RunAsync(remedy);
         await capture.StartAsync("snapshot-request.*=1");
         await capture.VerifyAsync(2);
+
+        // A dropped outbox is also reported as a dropped table, until the connector has seen it return.
+        await capture.User.ExpectAsync($"accept {capture.Name} outbox`");
         await capture.User.FollowAsync("events of the outbox");
         await capture.User.ExpectEqualAsync(2, 0);
     }

@@ -175,6 +175,9 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await capture.ValuesAsync("items", 2);
         await capture.RunAsync(remedy);
         await user.RunAsync("snapshot", "public.*");
+
+        // A dropped outbox is also reported as a dropped table, until the connector has seen it return.
+        await user.ExpectAsync($"accept {capture.Name} outbox`");
         await user.FollowAsync("events of the outbox");
         await user.ExpectEqualAsync(0, 2);
     }
