@@ -64,7 +64,7 @@ failures="$(grep -c 'failed, and restarts' application.log)"
 [ "$failures" = "$(grep -c '^ *System.IO.DirectoryNotFoundException' <(grep -A1 'failed, and restarts' application.log))" ]
 
 echo "SIGTERM in the middle of the work"
-before="$(files)" records="$(archived | wc -l)"
+before="$(files)"
 kill -STOP "$running"
 send part-02
 kill -CONT "$running"
@@ -78,8 +78,8 @@ await has_archived lines.txt
 kill -TERM "$running"
 wait "$running"
 
-# No line is missing, and a graceful stop repeats none.
+# No line is missing, and a graceful stop repeats none. The outage repeats earlier lines, which can arrive as late as these.
 archived | sort -u | cmp - <(sort lines.txt)
 find archive -type f -exec awk 1 {} + | sort | cmp - <(sort lines.txt)
-[ "$(($(archived | wc -l) - records))" = "$(cat part-0[23] | wc -l)" ]
+archived | grep -axFf <(cat part-0[23]) | sort | cmp - <(sort part-0[23])
 echo "$(wc -l < lines.txt) lines are archived after $failures failures; $(($(archived | wc -l) - $(wc -l < lines.txt))) were written twice"
