@@ -12,6 +12,9 @@ public sealed class FailedFsyncTests : IDisposable
 {
     private const string Failure = "fsync failed: Input/output error";
     private static readonly (string, string) BeforeAck = ("flush.policy", "before-ack");
+
+    /// <summary>Otherwise a new partition can store its first term before the test has made fsync fail.</summary>
+    private static readonly string[] ActivatesOnFirstUse = ["--set", "broker.partition.prepared-max=0"];
     private readonly TemporaryFolder _folder = new();
     private readonly List<IDisposable> _started = [];
     private FailingSystemCalls _calls = null!;
@@ -56,7 +59,7 @@ public sealed class FailedFsyncTests : IDisposable
     [InlineData("*/hard.states*")]
     public async Task Partition_recovers_without_a_restart_when_fsync_works_again(string pattern)
     {
-        var client = await StartAsync();
+        var client = await StartAsync(ActivatesOnFirstUse);
         await client.CreateTopicAsync("t", 1, BeforeAck);
         _calls.FailFsync(pattern);
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
@@ -72,7 +75,7 @@ public sealed class FailedFsyncTests : IDisposable
     [SkippableFact]
     public async Task Replica_does_not_lead_in_a_term_that_was_not_flushed()
     {
-        var client = await StartAsync();
+        var client = await StartAsync(ActivatesOnFirstUse);
         await client.CreateTopicAsync("t");
 
         _calls.FailFsync("*/hard.states");
