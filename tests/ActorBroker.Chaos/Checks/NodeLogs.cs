@@ -23,14 +23,24 @@ internal static partial class NodeLogs
         Assert.True(unexpected.Length == 0, $"{unexpected.Length} kinds of lines in the logs of the nodes need an explanation");
     }
 
-    /// <summary>A coordinator cannot load its partition during a repair. Without damage on its node, that is unexplained.</summary>
+    /// <summary>Two kinds of lines need a cause on their own node: a coordinator cannot load its partition during a repair, and a full
+    /// disk empties the trash.</summary>
     private static IEnumerable<string> UnexplainedLines(string nodeLog)
     {
         string[] lines = [.. File.ReadLines(nodeLog).Where(line => !HarmlessLine().IsMatch(line))];
         var damaged = lines.Select(line => DamagedPartition().Match(line)).Where(match => match.Success)
             .Select(match => match.Value).ToHashSet();
-        return lines.Where(line => !ExpectedLine().IsMatch(line) && !damaged.Contains(UnloadedPartition().Match(line).Value));
+        var hadFullDisk = lines.Any(FullDisk().IsMatch);
+        return lines.Where(line => !ExpectedLine().IsMatch(line))
+            .Where(line => !damaged.Contains(UnloadedPartition().Match(line).Value))
+            .Where(line => !(hadFullDisk && EarlyPurge().IsMatch(line)));
     }
+
+    [GeneratedRegex("disk-watch .* producers are refused")]
+    private static partial Regex FullDisk();
+
+    [GeneratedRegex("asks to purge .* from the trash early")]
+    private static partial Regex EarlyPurge();
 
     [GeneratedRegex("(?<= )[^ ]+(?=: offsets .* are damaged, and are not served)")]
     private static partial Regex DamagedPartition();
