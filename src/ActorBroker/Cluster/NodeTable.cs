@@ -7,10 +7,12 @@ internal sealed class NodeTable
 {
     private readonly Dictionary<NodeId, int> _indexes;
 
-    public NodeTable(ClusterImage image)
+    /// <param name="unfit">The nodes whose disks are full, slow or failing.</param>
+    public NodeTable(ClusterImage image, IReadOnlySet<NodeId>? unfit = null)
     {
         Nodes = [.. image.Nodes.Values.OrderBy(node => node.Id.Value)];
         Online = [.. Enumerable.Range(0, Nodes.Length).Where(index => Nodes[index].Status == NodeStatus.Online)];
+        Targets = Array.FindAll(Online, index => unfit?.Contains(Nodes[index].Id) != true) is [_, ..] fit ? fit : Online;
         _indexes = new Dictionary<NodeId, int>(Nodes.Length);
         for (var index = 0; index < Nodes.Length; index++) _indexes.Add(Nodes[index].Id, index);
     }
@@ -19,6 +21,10 @@ internal sealed class NodeTable
 
     /// <summary>The indexes of the nodes that can take partitions: neither draining nor offline.</summary>
     public int[] Online { get; }
+
+    /// <summary>Those of <see cref="Online"/> to which replicas should move: the fit ones, or all if none is fit. A copy to a full disk
+    /// would never finish, and would keep balancing by load from relieving that disk.</summary>
+    public int[] Targets { get; }
 
     /// <summary>The node's index, or −1 if the node is not in the image.</summary>
     public int IndexOf(NodeId node) => _indexes.GetValueOrDefault(node, -1);

@@ -94,6 +94,33 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         });
     }
 
+    [SkippableFact]
+    public async Task A_new_topic_stays_off_a_full_disk_until_that_has_space_again()
+    {
+        const string Topic = "news";
+        using var disk = SmallDisk.Mount(megabytes: 64);
+        await Cluster.RunAsync(3, output, async cluster =>
+        {
+            (cluster[3].DataFolder, cluster[3].Config) = (Path.Combine(disk.Path, "data"), "broker.storage.free-percent-min = 20");
+            await cluster.StartAsync();
+            await cluster.AwaitVotersAsync(1, 2, 3);
+            await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 3);
+            disk.Fill(leaving: 10_000_000);
+            await load.AwaitInSyncAsync(2, except: 3);
+
+            await cluster[1].CreateTopicAsync(Topic, partitions: 6);
+
+            // Long enough for several plans.
+            await Task.Delay(TimeSpan.FromSeconds(3));
+            await cluster.AwaitImagesAsync(
+                image => image.Topic(Topic) is { } topic && topic.IsSpreadOver(2) && topic.Partitions.All(each => each.Leader != 3),
+                "the topic is on nodes 1 and 2");
+            disk.MakeRoom();
+            await cluster.AwaitImagesAsync(image => image.Topic(Topic)!.IsSpreadOver(3), "node 3 has its share");
+            await load.VerifyAsync();
+        }, "broker.cluster.balance-delay = 100ms");
+    }
+
     private static async Task CreateTopicsAsync(Cluster cluster)
     {
         const int Enough = 100;

@@ -3,6 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.Controller.Balancing;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -363,6 +364,70 @@ public sealed class ReplicaReassignmentTests
 
         Assert.Equal(halfway, Replicas("orders", 0));
         Assert.Equal(ControllerError.NoMoveUnderWay, Reassign("orders", 0, [])!.Error);
+    }
+
+    [Theory]
+    [InlineData("1")]
+    [InlineData("1,2,3")]
+    public void Balancing_gives_no_replica_to_a_node_with_a_full_disk_until_it_has_space(string replicas)
+    {
+        var space = GivenFullDiskOn(5);
+        _leadership.GivenReplicatedTopic("orders", 10, Nodes(replicas));
+
+        Balance();
+        Assert.NotEqual(0, ReplicaCountOn(4));
+        Assert.Equal(0, ReplicaCountOn(5));
+
+        space.SetPressureOf(5, DiskPressure.None);
+        Balance();
+        Assert.Equal(2 * Nodes(replicas).Length, ReplicaCountOn(5));
+    }
+
+    [Theory]
+    [InlineData("1", 0)]
+    [InlineData("1,2,3", 0)]
+    [InlineData("1,2,3,4", 10)]
+    public void A_drain_uses_a_node_with_a_full_disk_only_if_there_is_no_other(string replicas, int expectedOnFullDisk)
+    {
+        GivenFullDiskOn(5);
+        _leadership.GivenReplicatedTopic("orders", 10, Nodes(replicas));
+
+        _leadership.Given(new NodeStatusChanged(1, true, IsDrained: true, IsLeaving: false));
+        Balance();
+
+        Assert.Equal((0, expectedOnFullDisk), (ReplicaCountOn(1), ReplicaCountOn(5)));
+    }
+
+    [Fact]
+    public void A_partition_waits_for_a_rack_whose_only_node_has_a_full_disk()
+    {
+        var space = GivenFullDiskOn(5);
+        _leadership.Given(FakeMetadataLeader.Registered(5) with { Rack = "b" });
+        _leadership.GivenReplicatedTopic("orders", 1, 1, 2, 3);
+
+        Balance();
+        Assert.Equal(0, ReplicaCountOn(5));
+
+        space.SetPressureOf(5, DiskPressure.None);
+        Balance();
+        Assert.Equal(1, ReplicaCountOn(5));
+    }
+
+    private DiskSpace GivenFullDiskOn(int node)
+    {
+        var space = new DiskSpace();
+        space.SetPressureOf(node, DiskPressure.Low);
+        _leadership.Settings = _leadership.Settings with { Ranks = new NodeRanks(space) };
+        return space;
+    }
+
+    /// <summary>Completes reassignments for two minutes, which is well beyond the balance delay.</summary>
+    private void Balance()
+    {
+        for (var second = 0; second < 120; second++)
+        {
+            Finish();
+        }
     }
 
     private MoveRefusal? Reassign(string topic, int partition, int[] nodes)

@@ -17,12 +17,14 @@ internal static class Balancer
     /// partitions fewer.</summary>
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
+    /// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
     /// <returns>At most one reassignment per partition, and none for a partition that has one in progress.</returns>
     /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each
     /// move.</remarks>
-    public static IReadOnlyList<PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax)
+    public static IReadOnlyList<PlannedReassignment> Plan(
+        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null)
     {
-        var draft = new PlanBuilder(image, movesMax, movesPerNodeMax);
+        var draft = new PlanBuilder(image, movesMax, movesPerNodeMax, unfit);
         if (draft.HasNothingToDo) return [];
 
         draft.CountPerTopic();
@@ -42,9 +44,9 @@ internal static class Balancer
         private readonly List<TopicDistribution> _topics = [];
         private int _movesLeft;
 
-        public PlanBuilder(ClusterImage image, int movesMax, int movesPerNodeMax)
+        public PlanBuilder(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit)
         {
-            _nodes = new NodeTable(image);
+            _nodes = new NodeTable(image, unfit);
             _image = image;
             _loads = _nodes.NewCounts();
             _movable = _nodes.NewCounts();
@@ -159,12 +161,12 @@ internal static class Balancer
                 && _loads[from] - _loads[to] > Math.Max(1, ImbalanceTolerance * meanLoad);
         }
 
-        /// <summary>Among the online nodes that can take one more reassignment, returns the one with the fewest replicas of the topic, and
+        /// <summary>Among the target nodes that can take one more reassignment, returns the one with the fewest replicas of the topic, and
         /// in a tie the fewest overall. Returns −1 if there is none.</summary>
         private int Emptiest(int[]? inTopic)
         {
             var best = -1;
-            foreach (var index in _nodes.Online)
+            foreach (var index in _nodes.Targets)
             {
                 if (_slots[index] <= 0) continue;
                 if (best < 0 || Rank(index).CompareTo(Rank(best)) < 0) best = index;

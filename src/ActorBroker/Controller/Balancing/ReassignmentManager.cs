@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Controller.Leaders;
 using ActorBroker.Messages;
+using ActorBroker.Ranking;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Balancing;
@@ -219,8 +220,10 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         var image = leadership.ProposedState.Image;
         var settings = leadership.Settings.Cluster;
         var isSteady = IsClusterStable(image);
+        var unfit = image.Nodes.Keys.Where(node => leadership.Settings.Ranks.Of(node) > NodeRank.Drained).ToHashSet();
         var inputs = new PlanInputs(
-            image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsPresumedLost), _backoffUntil.Keys.Count(IsInBackoff));
+            image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsPresumedLost), _backoffUntil.Keys.Count(IsInBackoff),
+            UnfitNodes: string.Join(' ', unfit));
         if (inputs == _lastIdleInputs)
         {
             return;
@@ -228,16 +231,15 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 
         _lastIdleInputs = inputs;
         var planner = new ReplicaPlanner(
-            image, settings, node => MustLeave(image, node), IsInBackoff, leadership.Settings.DefaultReplicas.In(image), isSteady);
+            image, settings, node => MustLeave(image, node), IsInBackoff, leadership.Settings.DefaultReplicas.In(image), isSteady, unfit);
         var planned = planner.Plan();
         if (planned.Count == 0 && !planner.HasInternalPartitionsToGrow
             && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
         {
-            planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsInBackoff(move.Partition)));
+            planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit).Where(MayStart));
             if (planned.Count == 0 && isSteady)
             {
-                planned.AddRange(
-                    ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsInBackoff(move.Partition)));
+                planned.AddRange(ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit).Where(MayStart));
                 if (planned.Count == 0)
                 {
                     BalanceLeaders(image);
@@ -256,6 +258,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             image.Topics[move.Partition.Topic].Id, move.Partition.Partition, number++, move.From.Value, move.To.Value)).ToArray();
         leadership.Log.Info("Reassigning {0}: {1}", MessageFormat.Count(moves.Length, "partition"), Summary(planned));
         leadership.Propose([new MovesStarted(moves), .. PendingReplicaCounts(image, planned)]);
+
+        bool MayStart(Balancer.PlannedReassignment move) => !IsInBackoff(move.Partition);
     }
 
     private void BalanceLeaders(ClusterImage image)
@@ -425,5 +429,5 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     /// <summary>The dictionaries compare by reference.</summary>
     private readonly record struct PlanInputs(
         ImmutableDictionary<string, TopicImage> Topics, ImmutableDictionary<NodeId, NodeImage> Nodes, bool IsSteady, int LostNodes,
-        int PartitionsInBackoff);
+        int PartitionsInBackoff, string UnfitNodes);
 }

@@ -18,9 +18,9 @@ internal sealed class ReplicaBalancer
     private readonly bool _lacksRacks;
     private int _movesLeft;
 
-    private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax)
+    private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit)
     {
-        (_image, _nodes, _movesLeft) = (image, new NodeTable(image), movesMax);
+        (_image, _nodes, _movesLeft) = (image, new NodeTable(image, unfit), movesMax);
         _loads = _nodes.NewCounts();
         _slots = _nodes.NewCounts();
         Array.Fill(_slots, movesPerNodeMax);
@@ -42,9 +42,11 @@ internal sealed class ReplicaBalancer
 
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
+    /// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
     /// <remarks>Cost: one pass over the partitions, and a second if the load is uneven or a partition could span more racks.</remarks>
-    public static IReadOnlyList<Balancer.PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
-        new ReplicaBalancer(image, movesMax, movesPerNodeMax).Plan();
+    public static IReadOnlyList<Balancer.PlannedReassignment> Plan(
+        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null) =>
+        new ReplicaBalancer(image, movesMax, movesPerNodeMax, unfit).Plan();
 
     private bool IsEven => _nodes.Online.Length == 0
         || _nodes.Online.Max(nodeIndex => _loads[nodeIndex]) - _nodes.Online.Min(nodeIndex => _loads[nodeIndex]) <= _toleratedImbalance;
@@ -115,8 +117,13 @@ internal sealed class ReplicaBalancer
 
         var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.IndexOf)
             .MaxBy(nodeIndex => _loads[nodeIndex]);
-        var to = _nodes.Online.Where(nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0)
-            .MinBy(nodeIndex => _loads[nodeIndex]);
+        var inOtherRacks = Array.FindAll(_nodes.Targets, nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0);
+        if (inOtherRacks is [])
+        {
+            return null;
+        }
+
+        var to = inOtherRacks.MinBy(nodeIndex => _loads[nodeIndex]);
         return _slots[from] > 0 && _slots[to] > 0 ? (from, to) : null;
     }
 
@@ -153,7 +160,7 @@ internal sealed class ReplicaBalancer
                 continue;
             }
 
-            foreach (var to in _nodes.Online)
+            foreach (var to in _nodes.Targets)
             {
                 var rank = (IsFollower: replica != partition.Leader, Difference: _loads[from] - _loads[to]);
                 if (rank.Difference > _toleratedImbalance && rank.CompareTo(bestRank) > 0 && _slots[to] > 0 && inTopic[from] > inTopic[to]

@@ -12,15 +12,16 @@ namespace ActorBroker.Controller.Balancing;
 /// <param name="internalReplicas">The target replication factor of internal topics.</param>
 /// <param name="mayStartGrowing">Whether single-replica internal partitions may start to grow. One that has started always
 /// continues, because two replicas are less available than one.</param>
+/// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
 internal sealed class ReplicaPlanner(
     ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isInBackoff, int internalReplicas,
-    bool mayStartGrowing)
+    bool mayStartGrowing, IReadOnlySet<NodeId> unfit)
 {
     private readonly HashSet<NodeId> _leaving = [.. image.Nodes.Keys.Where(node => mustLeave(node))];
     private readonly Dictionary<NodeId, int> _reassignmentsByNode = [];
     private readonly List<Balancer.PlannedReassignment> _manualMoves = [];
     private readonly List<Balancer.PlannedReassignment> _automaticMoves = [];
-    private readonly NodeTable _nodes = new(image);
+    private readonly NodeTable _nodes = new(image, unfit);
     private int[]? _loads;
 
     /// <summary>Some internal partitions still need more replicas. Rebalancing waits until they have them.</summary>
@@ -146,8 +147,10 @@ internal sealed class ReplicaPlanner(
     }
 
     /// <summary>Whether any node could take another replica, ignoring the concurrency limits.</summary>
-    private bool HasEligibleNode(PartitionImage partition) =>
-        _nodes.Online.Any(place => _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node));
+    private bool HasEligibleNode(PartitionImage partition) => _nodes.Online.Any(place => IsEligible(partition, place));
+
+    private bool IsEligible(PartitionImage partition, int place) =>
+        _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node);
 
     /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>
     private (NodeId From, NodeId To)? Step(PartitionImage partition, Reassignment remaining)
@@ -167,7 +170,8 @@ internal sealed class ReplicaPlanner(
     private bool IsNeededForMajority(PartitionImage partition, NodeId replica) => image.IsInSync(partition, replica)
         && partition.Replicas.Count(node => node != replica && image.IsInSync(partition, node)) <= (partition.Replicas.Length - 1) / 2;
 
-    /// <summary>The node for one more replica: on another rack than the others where there is one, then with the fewest replicas.</summary>
+    /// <summary>The node for one more replica: a fit one where there is one, then on another rack than the others, then with the fewest
+    /// replicas.</summary>
     /// <param name="leaving">The replica that it replaces.</param>
     private NodeId? Choose(PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
     {
@@ -175,12 +179,11 @@ internal sealed class ReplicaPlanner(
         var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack)
             .ToHashSet();
         var (best, hasFreeRack) = (-1, false);
-        foreach (var place in _nodes.Online)
+        var places = _nodes.Targets.Any(place => IsEligible(partition, place)) ? _nodes.Targets : _nodes.Online;
+        foreach (var place in places.Where(place => IsEligible(partition, place)))
         {
-            var node = _nodes.Nodes[place].Id;
-            var isEligible = !partition.Replicas.Contains(node) && !_leaving.Contains(node);
-            hasFreeRack |= isEligible && !Rank(place).SharesRack;
-            if (isEligible && mayTake(node) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
+            hasFreeRack |= !Rank(place).SharesRack;
+            if (mayTake(_nodes.Nodes[place].Id) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
             {
                 best = place;
             }
