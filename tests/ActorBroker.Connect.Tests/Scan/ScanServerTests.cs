@@ -128,6 +128,66 @@ public sealed class ScanServerTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    public async Task A_column_of_an_unknown_type_is_left_out_or_converted()
+    {
+        await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Firebird, _harness.Folder);
+        await using var worker = new TemplateWorker(_harness);
+        await worker.StartAsync(database.Engine);
+        await database.RunAsync(
+            "CREATE TABLE items (id int NOT NULL PRIMARY KEY, n int, sizes int[3])", "INSERT INTO items (id, n) VALUES (1, 7)");
+
+        var refused = await _scan.TryCreateAsync(database.From, "tables=items");
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Matches("the column SIZES has the type ARRAY.* the setting pick, or convert it in a query", refused.Error);
+        (await _scan.TryCreateAsync(database.From, "tables=items", "pick=ID,N")).Ok();
+        await _scan.ScanAsync("items");
+        Assert.Equal(["id=1 n=7"], await _scan.CopyAsync("items"));
+
+        var converted = new ScanConnector(_harness, "converted");
+        (await converted.TryCreateAsync(database.From, "query.items=SELECT id, COALESCE(sizes[1], 0) AS small FROM items", "key=id")).Ok();
+        await converted.ScanAsync("items");
+        Assert.Equal(["id=1 small=0"], await converted.CopyAsync("items"));
+    }
+
+    /// <summary>The keys are long, so that the hashes of few rows outgrow the memory of the worker's temporary file.</summary>
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_full_temporary_directory_stops_a_scan_until_it_has_room_or_is_replaced(bool isReplaced)
+    {
+        const int Rows = 12_000;
+        using var disk = SmallDisk.Mount(megabytes: 128);
+        using var other = new TemporaryFolder();
+        await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Postgres, _harness.Folder);
+        await database.RunAsync(
+            "CREATE TABLE items (k text PRIMARY KEY)",
+            $"INSERT INTO items SELECT rpad(n || '', 1500, 'x') FROM generate_series(1, {Rows}) n");
+        await using var worker = new TemplateWorker(_harness) { Variables = { ["TMPDIR"] = disk.Path } };
+        await worker.StartAsync(ScanDatabase.Firebird);
+        disk.Fill();
+
+        (await _scan.TryCreateAsync(database.From, "tables=items")).Ok();
+
+        var error = await _scan.Operator.ExpectAsync("cannot use its temporary file of row hashes");
+        Assert.Contains($"Free some space in {disk.Path}, or start the worker with TMPDIR", error, StringComparison.Ordinal);
+        if (isReplaced)
+        {
+            worker.Variables["TMPDIR"] = other.Path;
+            await worker.KillAsync(default);
+        }
+        else
+        {
+            disk.MakeRoom();
+        }
+
+        await _scan.ScanAsync("items");
+        await _scan.Operator.ExpectHealthyAsync();
+        Assert.Equal(Rows, (await _scan.CopyAsync("items")).Count);
+        Assert.Equal(Rows, (await _scan.EventsAsync("items")).Count);
+    }
+
+    [SkippableFact]
     public async Task A_key_that_its_column_can_no_longer_hold_is_deleted_by_a_second_scan()
     {
         await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Postgres, _harness.Folder);

@@ -16,6 +16,9 @@ internal sealed class TemplateWorker(ConnectHarness harness) : IAsyncDisposable
 
     public string Output => _process!.Output;
 
+    /// <summary>The environment variables of the next process.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public string SecretsFolder => $"{Project}/connect-secrets";
 
     private string Project => $"{_folder.Path}/Worker";
@@ -81,5 +84,6 @@ internal sealed class TemplateWorker(ConnectHarness harness) : IAsyncDisposable
         Assert.True(exitCode == 0, output);
     }
 
-    private void Start() => _process = ChildProcess.Start("dotnet", [$"{Built}/Worker.dll"], workingFolder: Project);
+    private void Start() =>
+        _process = ChildProcess.Start("dotnet", [$"{Built}/Worker.dll"], environment: Variables, workingFolder: Project);
 }
