@@ -16,11 +16,11 @@ public sealed class ScanGuideTests
         await using var node = await terminal.StartNodeAsync("exec actorbroker-node");
 
         await terminal.RunAsync(recipe.Next("connect scan"), "is running");
-        await terminal.RetryAsync(recipe.Next("consume"), "\"op\":\"r\"");
+        await terminal.RunAsync(recipe.Next("consume"), "\"op\":\"r\"");
         await terminal.RunAsync(recipe.Next("connect status"), "orders: 2 rows");
         await terminal.RunAsync(recipe.Next("connect verify"), "2 rows equal");
         await terminal.RunAsync(recipe.Next("query.totals"), "is running");
-        await terminal.RetryAsync(recipe.Next("consume"), "\"total\":5");
+        await terminal.RunAsync(recipe.Next("consume"), "\"total\":5");
         await terminal.RunAsync(recipe.Next("cursor="), "is running");
 
         await shop.RunAsync(Enumerable.Repeat("INSERT INTO orders (customer, amount) SELECT customer, amount FROM orders", 3));
