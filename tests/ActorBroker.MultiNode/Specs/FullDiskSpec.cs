@@ -95,7 +95,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
     }
 
     [SkippableFact]
-    public async Task A_new_topic_stays_off_a_full_disk_until_that_has_space_again()
+    public async Task No_replica_moves_to_a_full_disk_until_that_has_space_again()
     {
         const string Topic = "news";
         using var disk = SmallDisk.Mount(megabytes: 64);
@@ -109,13 +109,14 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
             await load.AwaitInSyncAsync(2, except: 3);
 
             await cluster[1].CreateTopicAsync(Topic, partitions: 6);
+            using var admin = cluster[1].Admin();
+            await admin.DrainNodeAsync(new NodeId(2));
 
-            // Long enough for several plans.
-            await Task.Delay(TimeSpan.FromSeconds(3));
             await cluster.AwaitImagesAsync(
-                image => image.Topic(Topic) is { } topic && topic.IsSpreadOver(2) && topic.Partitions.All(each => each.Leader != 3),
-                "the topic is on nodes 1 and 2");
+                image => image.Topic(Topic) is { IsStable: true } topic && topic.Partitions.All(each => each.Replicas is [1]),
+                "the topic is on node 1");
             disk.MakeRoom();
+            await admin.DrainNodeAsync(new NodeId(2), isDraining: false);
             await cluster.AwaitImagesAsync(image => image.Topic(Topic)!.IsSpreadOver(3), "node 3 has its share");
             await load.VerifyAsync();
         }, "broker.cluster.balance-delay = 100ms");
