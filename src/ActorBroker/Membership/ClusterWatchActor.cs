@@ -43,10 +43,6 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         Receive<ClusterEvent.ReachableMember>(OnReachable);
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IMemberEvent>(OnMember);
-        Receive<QuarantinedEvent>(
-            lost => _log.Error(
-                "Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", HostAndPort(lost.Address)),
-                    lost => _members.Contains(lost.Address));
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<ClusterSplit>(split => Rejoin(split.Member, "has formed a separate Akka cluster"));
         Receive<PeerDiscovered>(OnDiscovered);
@@ -62,7 +58,6 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         _cluster.Subscribe(
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent),
             typeof(ClusterEvent.IReachabilityEvent));
-        Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerDiscovered));
         Context.System.EventStream.Subscribe(Self, typeof(ClusterSplit));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));

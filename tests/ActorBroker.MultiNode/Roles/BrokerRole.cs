@@ -36,6 +36,9 @@ internal static class BrokerRole
 
     public const string TopicIsReady = "ready";
 
+    /// <summary>Takes the Akka address of a member and quarantines it, as Akka does when it has lost system messages.</summary>
+    public const string Quarantine = "quarantine";
+
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     public static async Task<int> RunAsync(RoleAgent agent, string config, SteppedClock? clock, Func<Task> runCommands)
@@ -54,6 +57,7 @@ internal static class BrokerRole
         agent.Register(StartCount, _ => Task.FromResult<object?>(runner.Number));
         agent.Register(StepClock, args => Task.FromResult<object?>(clock!.Step = args.Deserialize<TimeSpan>()));
         agent.Register(CreateTopic, async args => await CreateAsync((await runner.Node).Metadata, args.Deserialize<NewTopic>()!));
+        agent.Register(Quarantine, async args => QuarantineMember(await runner.Node, Address.Parse(args.GetString())));
         _ = runCommands();
         try
         {
@@ -107,6 +111,14 @@ internal static class BrokerRole
     {
         var state = Akka.Cluster.Cluster.Get(node.System).State;
         return [.. state.Members.Except(state.Unreachable).Select(member => member.Address.ToString()).Order(StringComparer.Ordinal)];
+    }
+
+    /// <returns>The member's UID.</returns>
+    private static int QuarantineMember(BrokerNode node, Address address)
+    {
+        var uid = Akka.Cluster.Cluster.Get(node.System).State.Members.Single(member => member.Address == address).UniqueAddress.Uid;
+        ((Akka.Remote.IRemoteActorRefProvider)((ExtendedActorSystem)node.System).Provider).Quarantine(address, uid);
+        return uid;
     }
 
     private static async Task<int[]> VotersAsync(IClusterMetadata metadata) =>

@@ -90,6 +90,24 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         Assert.Equal(before + 1, await again.ProduceAsync("orders", partitionOfIsolated, "afterwards"));
     }, FastDowning + AkkaLogging);
 
+    /// <summary>Akka quarantines every member that it has downed, and the event can overtake the member's removal. Here no removal comes
+    /// at all.</summary>
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(3, 1)]
+    public Task A_quarantined_node_rejoins_by_itself_and_no_node_logs_an_error(int by, int quarantined) =>
+        Cluster.RunAsync(3, output, async cluster =>
+    {
+        await StartAsync(cluster, isMetadataLeader: true);
+
+        await cluster[by].RunAsync<int>(BrokerRole.Quarantine, cluster[quarantined].AkkaAddress);
+
+        await cluster.AwaitAllAsync(async node => await node.StartCountAsync() == (node.Id == quarantined ? 2 : 1), "it restarts");
+        await cluster.AwaitMembersAsync(1, 2, 3);
+        await AwaitRecoveredAsync(cluster);
+        Assert.All(cluster.Nodes, node => Assert.DoesNotContain(" ERROR ", node.Process.Tail(500), StringComparison.Ordinal));
+    });
+
     private static bool HasFormedNewCluster(ClusterNode node)
     {
         var lines = node.Process.Tail(200);
