@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Ranking;
 using Akka.Actor;
 using Akka.Event;
 
@@ -26,6 +27,11 @@ internal interface IMetadataLeader
 
     /// <summary>As <see cref="IsResponsive"/>, but false until the node's replica has acknowledged the log in this term.</summary>
     bool IsReplicating(NodeId node);
+
+    /// <summary>Whether a new partition could take records on the node at once. Drains are read from the proposed state, which is more
+    /// recent than the ranks.</summary>
+    bool SuitsNewPartitions(NodeId node) =>
+        IsResponsive(node) && !ProposedState.Image.Nodes[node].IsDrained && Settings.Ranks.Of(node).IsFit;
 
     /// <summary>Where the node's durable metadata log ends, as far as it has acknowledged that in this term.</summary>
     long AcknowledgedBy(NodeImage node);

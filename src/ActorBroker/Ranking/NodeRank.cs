@@ -20,3 +20,12 @@ internal enum NodeRank
     /// <summary>It has ended its peer sessions, so the other replicas elect new leaders without a transfer.</summary>
     HungDisk = 70,
 }
+
+internal static class NodeRankExtensions
+{
+    extension(NodeRank rank)
+    {
+        /// <summary>Whether the node can store records at its normal speed. A drain does not affect that.</summary>
+        public bool IsFit => rank <= NodeRank.Drained;
+    }
+}

@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Balancing;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
+using ActorBroker.Ranking;
 using ActorBroker.Storage;
 
 namespace ActorBroker.Tests.Controller;
@@ -409,6 +411,27 @@ public sealed class ReplicaReassignmentTests
         Assert.Equal(0, ReplicaCountOn(5));
 
         space.SetPressureOf(5, DiskPressure.None);
+        Balance();
+        Assert.Equal(1, ReplicaCountOn(5));
+    }
+
+    [Theory]
+    [InlineData(nameof(NodeRank.SlowDisk))]
+    [InlineData(nameof(NodeRank.StoppedController))]
+    [InlineData(nameof(NodeRank.HungDisk))]
+    public void A_drain_avoids_an_unfit_node_in_a_free_rack_and_the_partition_regains_that_rack_later(string rank)
+    {
+        var ranks = new NodeRanks(new DiskSpace());
+        ranks.OnReports(NodeRank.Healthy, ImmutableDictionary<int, NodeRank>.Empty.Add(5, Enum.Parse<NodeRank>(rank)));
+        _leadership.Settings = _leadership.Settings with { Ranks = ranks };
+        _leadership.Given(FakeMetadataLeader.Registered(1) with { Rack = "b" }, FakeMetadataLeader.Registered(5) with { Rack = "b" });
+        _leadership.GivenReplicatedTopic("orders", 1, 1, 2, 3);
+
+        _leadership.Given(new NodeStatusChanged(1, true, IsDrained: true, IsLeaving: false));
+        Balance();
+        Assert.Equal((0, 1, 0), (ReplicaCountOn(1), ReplicaCountOn(4), ReplicaCountOn(5)));
+
+        ranks.OnReports(NodeRank.Healthy, []);
         Balance();
         Assert.Equal(1, ReplicaCountOn(5));
     }

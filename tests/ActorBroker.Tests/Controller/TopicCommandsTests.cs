@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
+using ActorBroker.Storage;
 using ActorBroker.Topics;
 using ActorBroker.Versions;
 
@@ -41,6 +42,23 @@ public sealed class TopicCommandsTests
         _leadership.Silent.UnionWith([new NodeId(1), new NodeId(3)]);
         _topics.Create(Topic("later"), FakeMetadataLeader.Sender);
         Assert.IsType<TopicCreated>(Assert.Single(_leadership.Commit()));
+    }
+
+    [Fact]
+    public void Created_and_restored_topics_avoid_a_node_with_a_full_disk()
+    {
+        var space = new DiskSpace();
+        space.SetPressureOf(2, DiskPressure.Low);
+        _leadership.Settings = _leadership.Settings with { Ranks = new NodeRanks(space) };
+        SnapshotTopic restored = new(Guid.AllBitsSet, "restored", 6, 1, IsTiered: false, []);
+
+        _topics.Create(Topic("orders") with { ReplicationFactor = 1 }, FakeMetadataLeader.Sender);
+        RestoreCommands.Execute(_leadership, new RestoreMetadata(Id, null, [restored]), FakeMetadataLeader.Sender);
+
+        Assert.Collection(_leadership.Commit().OfType<TopicCreated>(), AssertOnOtherNodes, AssertOnOtherNodes);
+
+        static void AssertOnOtherNodes(TopicCreated topic) =>
+            Assert.Equal([1, 3], topic.Replicas.SelectMany(replicas => replicas).Distinct().Order());
     }
 
     [Theory]

@@ -220,7 +220,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         var image = leadership.ProposedState.Image;
         var settings = leadership.Settings.Cluster;
         var isSteady = IsClusterStable(image);
-        var unfit = image.Nodes.Keys.Where(node => leadership.Settings.Ranks.Of(node) > NodeRank.Drained).ToHashSet();
+        var unfit = image.Nodes.Keys.Where(node => !leadership.Settings.Ranks.Of(node).IsFit).ToHashSet();
         var inputs = new PlanInputs(
             image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsPresumedLost), _backoffUntil.Keys.Count(IsInBackoff),
             UnfitNodes: string.Join(' ', unfit));

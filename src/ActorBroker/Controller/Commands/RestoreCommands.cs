@@ -51,7 +51,7 @@ internal static class RestoreCommands
 
             var isTaken = state.Image.Topic(topic.Name) is not null;
             if (isTaken || Placement.Assign(
-                state.Image, topic.Partitions, topic.Replicas, null, leader.IsResponsive, totals) is not { } placed)
+                state.Image, topic.Partitions, topic.Replicas, null, leader.SuitsNewPartitions, totals) is not { } placed)
             {
                 leader.Reply(sender, isTaken
                     ? new ControllerRefused(command.Id, ControllerError.TopicExists, $"a client has created topic {topic.Name}: delete it")

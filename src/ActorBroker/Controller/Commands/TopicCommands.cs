@@ -3,7 +3,6 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
-using ActorBroker.Ranking;
 using ActorBroker.Topics;
 using Akka.Event;
 
@@ -347,11 +346,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         ClusterImage image, ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
     {
         var chosen = assignment.Length > 0 ? assignment
-            : Placement.Assign(image, partitions, factor, existing?.Partitions, MayLead, Totals);
+            : Placement.Assign(image, partitions, factor, existing?.Partitions, leadership.SuitsNewPartitions, Totals);
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
-
-        bool MayLead(NodeId node) => leadership.IsResponsive(node) && !ProposedImage.Nodes[node].IsDrained
-            && leadership.Settings.Ranks.Of(node) <= NodeRank.Drained;    // the proposed image is more recent about drains
     }
 
     /// <summary>An explicit assignment is stored as a manual placement, so the balancer leaves it alone.</summary>

@@ -87,7 +87,7 @@ internal sealed class LoadReporter
             _context.Id.Value, _context.Settings.Cluster.Load.Window, _history.IsComplete, served, other, _largest, _otherDiskBytes,
             storage.Space.FreeBytes)
         {
-            HasDiskProblem = storage.Ranks.Own > NodeRank.Drained,
+            HasDiskProblem = !storage.Ranks.Own.IsFit,
             HasBrokenLinks = _context.Node.Peers is { BrokenLinks.Count: > 0 },
             Damaged = storage.Damage.Open is { Count: > 0 } open
                 ? [.. open.Select(each => each.Partition).Distinct().Take(ReportLoad.PartitionsMax)]
