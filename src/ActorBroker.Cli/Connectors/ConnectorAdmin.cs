@@ -203,7 +203,16 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             $"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}{waiting}",
             ConnectStatusCommand.ToJson(stored, status));
         await context.Output.FlushAsync(context.Cancellation);
+        if (stored.Kind == "files") await WarnOfMissingFileAsync(stored);
         return (stored, null);
+    }
+
+    /// <summary>A file source runs without its file. Its first lag measurement, which comes a moment later, raises the alarm.</summary>
+    private async Task WarnOfMissingFileAsync(ConnectorDescription source)
+    {
+        ConnectorStatus? status = null;
+        await WaitAsync(async () => (status = await StatusAsync(source)) is not { State: ConnectorState.Running, Lag: null, Error: null });
+        if (status?.Lag?.Alarm is { } alarm) context.Io.Error.WriteLine($"warning: {alarm}");
     }
 
     private async Task WaitAsync(Func<Task<bool>> isOver)
