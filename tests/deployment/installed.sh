@@ -4,15 +4,20 @@ set -Eeuo pipefail
 trap 'echo "$0: line $LINENO failed: $BASH_COMMAND"; tail -n 40 ./*.log' ERR
 ip link set lo up
 
-# The README's first commands, in bash or in README_SHELL, against the node that the arguments start.
-readme_job() {
+# Runs the arguments in the background as the process $node, and waits until that is ready.
+start_node() {
   : > node.log
   "$@" > node.log &
-  local node=$!
+  node=$!
   until grep -q '^ready' node.log; do
     kill -0 "$node"
     sleep 0.2
   done
+}
+
+# The README's first commands, in bash or in README_SHELL, against the node that the arguments start.
+readme_job() {
+  start_node "$@"
   sed -n '/^actorbroker topics create orders/,/^```/p' clone/README.md | sed '/^```/,$d' > job.sh
   ${README_SHELL:-bash -e -c} "$(< job.sh)" > job.log
   grep -E '^[0-9]/[0-9] ' job.log | sort | diff - <(grep -E '^[0-9]/[0-9] ' clone/README.md)
@@ -36,6 +41,15 @@ echo bootstrap.servers=127.0.0.2:9092 > client.properties
 PATH="$PWD/archive:$PATH" ACTORBROKER_CLIENT_CONFIG=client.properties \
   readme_job env -i ACTORBROKER_DATA="$PWD/volume" ACTORBROKER_HOST=127.0.0.2 archive/actorbroker-node --http-port 0
 grep "^ready .*kafka=127\.0\.0\.2:.* akka=akka\.tcp://ActorBroker@127\.0\.0\.2:.* data=$PWD/volume" node.log
+
+echo "== the archive, as the manual installs it on a server"
+awk '/^## / { here = /On a server/ } /^```/ { if (code) exit; code = here; next } code' clone/docs/deployment.md |
+  sed -e "s|/opt/|$PWD/opt/|g" -e '$s/^/exec /' > server.sh
+start_node env -C server bash -e "$PWD/server.sh"
+curl --noproxy '*' --fail --silent --output console.log http://127.0.0.1:9644/console/
+grep "^ready .* data=$PWD/server/data" node.log
+kill "$node"
+wait "$node"
 
 echo "== the clone, in PowerShell"
 export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
