@@ -47,9 +47,9 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     }
 
     [Theory]
-    [InlineData("route by a key column", "key.items=name")]
-    [InlineData("set moved-rows=keep", "moved-rows=keep")]
-    public async Task A_route_by_a_column_works_after_either_remedy(string remedy, string setting)
+    [InlineData("route by a key column", "key.items=name", false)]
+    [InlineData("set moved-rows=keep", "moved-rows=keep", true)]
+    public async Task A_route_by_a_column_works_after_either_remedy(string remedy, string setting, bool deletesInAllRoutes)
     {
         string[] settings = ["tables=items", $"route={Scan.Name}.{{field:name}}"];
         Assert.Contains(remedy, (await Scan.TryCreateAsync(Shop.From, settings)).FailedWith(1).Error, StringComparison.Ordinal);
@@ -59,7 +59,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         await ChangeAsync("UPDATE items SET version = 3 WHERE id = 1; DELETE FROM items WHERE id = 2");
 
         // A delete has only its key. If that does not name the route, the delete goes to all of them.
-        var apples = (await Scan.EventsAsync("apple")).Where(each => each != "d id=2");
+        var apples = (await Scan.EventsAsync("apple")).Where(each => !deletesInAllRoutes || each != "d id=2");
         Assert.Equal(["r id=1 name=apple version=1", "u id=1 name=apple version=3"], apples);
         Assert.Equal(2, (await Scan.EventsAsync("pear")).Count);
         Assert.Empty(await Scan.CopyAsync("pear"));
