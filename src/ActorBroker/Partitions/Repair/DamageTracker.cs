@@ -16,7 +16,8 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
     private readonly SortedDictionary<Offset, DamageEntry> _entries = [];
     private readonly List<Waiter> _waiters = [];
 
-    /// <summary>Losses that came through the log. The operator's command reaches the replicas in turn, and is told of them too.</summary>
+    /// <summary>The operator's command reaches the replicas in turn, and is told of what happened before: losses that came through the
+    /// log, and unrepairable ranges that a retry has ended, perhaps by copying another replica's gap.</summary>
     private readonly List<DamageEvent> _unreportedLosses = [];
 
     public IReadOnlyCollection<DamageEntry> Entries => _entries.Values;
@@ -133,7 +134,7 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
         Array.ForEach(outcomes, Registry.Report);
         if (!IsAwaited(entry) && _unreportedLosses.Count < UnreportedLossesMax)
         {
-            _unreportedLosses.AddRange(outcomes.Where(each => each.Kind == DamageEventKind.LossAccepted));
+            _unreportedLosses.AddRange(outcomes.Where(each => each.Kind == DamageEventKind.LossAccepted || entry.WasUnrepairable));
         }
 
         NotifyWaiters(entry, outcomes, LossPolicy.Force);

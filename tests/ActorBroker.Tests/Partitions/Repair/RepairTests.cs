@@ -170,6 +170,24 @@ public class RepairTests
         await trio.AreSameAsync(1, 2, 3);
     }
 
+    /// <summary>A retry can copy the gap from the replica that the operator's command has reached first. A restored file ends the damage
+    /// in the same way, without that race.</summary>
+    [Fact]
+    public async Task Unrepairable_damage_that_a_retry_has_ended_is_reported_once_to_the_command_that_accepts_losses()
+    {
+        await using var trio = await StartAsync([1]);
+        var file = SegmentOf(trio, 1, Values[4]);
+        var position = Flip(file, Values[4]);
+        await Eventually.GetAsync(() => trio.AskAsync(1, TieredTrio.From(4)), reply => reply is FetchRefused { Error: FetchError.Damaged });
+
+        FlipAt(file, position);
+        await Eventually.TrueAsync(() => trio[1].Storage.Damage.Open.Count == 0);
+
+        var ended = Assert.Single((await RepairAsync(trio, 1, LossPolicy.Accept)).Outcomes);
+        Assert.Equal((DamageEventKind.Repaired, 4), (ended.Kind, ended.Range.From.Value));
+        Assert.Empty((await RepairAsync(trio, 1, LossPolicy.Accept)).Outcomes);
+    }
+
     [Fact]
     public async Task A_loss_is_not_accepted_while_an_offline_replica_may_have_a_copy()
     {
