@@ -55,6 +55,8 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
 
             throw new CliException($"connector {connector.Name} is not created: {error}");
         }
+
+        await WarnOfMissingInputAsync(connector);
     }
 
     /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
@@ -203,15 +205,18 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             $"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}{waiting}",
             ConnectStatusCommand.ToJson(stored, status));
         await context.Output.FlushAsync(context.Cancellation);
-        if (stored.Kind == "files") await WarnOfMissingFileAsync(stored);
         return (stored, null);
     }
 
-    /// <summary>A file source runs without its file. Its first lag measurement, which comes a moment later, raises the alarm.</summary>
-    private async Task WarnOfMissingFileAsync(ConnectorDescription source)
+    /// <summary>A file source runs without its file, and a sink without its topics. Their first lag measurement, which comes a moment
+    /// later, raises the alarm. Other connectors may never report a lag.</summary>
+    private async Task WarnOfMissingInputAsync(ConnectorDescription connector)
     {
+        var isSink = connector.Settings.ContainsKey("topics") && connector.Settings.ContainsKey("to");
+        if (!isSink && connector.Kind != "files") return;
+        var stored = await FindAsync(connector.Name);
         ConnectorStatus? status = null;
-        await WaitAsync(async () => (status = await StatusAsync(source)) is not { State: ConnectorState.Running, Lag: null, Error: null });
+        await WaitAsync(async () => (status = await StatusAsync(stored)) is not { State: ConnectorState.Running, Lag: null, Error: null });
         if (status?.Lag?.Alarm is { } alarm) context.Io.Error.WriteLine($"warning: {alarm}");
     }
 

@@ -28,13 +28,15 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     public SqlSink(ConnectorContext context)
     {
-        var to = context.Settings.Text(
-            "to", "the database: sqlite:FILE, PostgreSQL's like 'Host=db;Database=search;Username=me', or that after mysql: or mariadb:");
+        const string Forms = "sqlite:FILE, PostgreSQL's like 'Host=db;Database=search;Username=me', or that after mysql: or mariadb:";
+        var to = context.Settings.Text("to", $"the database: {Forms}");
         Address = context.Settings.Unresolved("to");
         _target = to.Split(':', 2) switch
         {
             ["sqlite", var file] => new SqliteTarget(context.Settings.AllowedPath(file)),
             [("mysql" or "mariadb") and var kind, _] => new MySqlTarget(context, $"{kind}:"),
+            [var prefix, not ['/', '/', ..]] when prefix.All(char.IsAsciiLetterOrDigit) =>
+                throw new ConnectorException($"the database has the unknown prefix {prefix}:. Write {Forms}"),
             _ => new PostgresTarget(context),
         };
         (_rows, _upgrade) = (new(context.Settings, _target is PostgresTarget), new(context.Client));

@@ -33,12 +33,17 @@ public sealed class ConnectorGuideTests : IDisposable
     }
 
     [Fact]
-    public async Task Creating_a_source_names_the_file_that_it_waits_for()
+    public async Task Creating_a_connector_names_a_mistyped_file_topic_or_database()
     {
         await using var node = await _terminal.StartNodeAsync(Node);
         _terminal.Write("connect/items.csv", "id,item\n1,apples\n");
 
         await _terminal.RunAsync(
             "actorbroker connect files --from itmes.csv --topic items 2>&1", @"\nwarning: there is no text file \S+itmes\.csv yet$");
+        await _terminal.RunAsync("actorbroker connect files --from items.csv --topic items --replace 2>&1", "is running on node 1$");
+        await _terminal.RunAsync(
+            "! actorbroker connect sql --topics items --to sqllite:shop.db 2>&1", "the unknown prefix sqllite:.* sqlite:FILE");
+        await _terminal.RunAsync(
+            "actorbroker connect sql --topics itmes --to sqlite:shop.db 2>&1", @"\nwarning: there is no topic itmes yet$");
     }
 }
