@@ -19,6 +19,8 @@ internal static class ClientPrograms
 
     public static ClientProgram Kcat { get; } = new("kcat", "apt-get install -y kcat", () => SucceedsAsync("kcat", "-V"));
 
+    public static ClientProgram Sqlite { get; } = new("sqlite3", "apt-get install -y sqlite3", () => SucceedsAsync("sqlite3", "-version"));
+
     public static ClientProgram KafkaPython { get; } = new("kafka-python",
         "apt-get install -y python3-kafka python3-lz4 python3-snappy python3-zstandard",
         () => SucceedsAsync(SystemPython, "-c", "import kafka, lz4, snappy, zstandard"));

@@ -1,3 +1,5 @@
+using ActorBroker.Clients.Acceptance.Programs;
+
 namespace ActorBroker.Connect.Tests.Scan;
 
 /// <summary>Runs the commands of docs/connectors/scan.md that need no other database. <see cref="TemplateWorker"/> does what the others
@@ -5,14 +7,13 @@ namespace ActorBroker.Connect.Tests.Scan;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ScanGuideTests
 {
-    [Fact]
+    [SkippableFact]
     public async Task The_guide_copies_a_table_and_a_query_and_accepts_a_mass_delete()
     {
+        await ClientPrograms.Sqlite.RequireAsync();
         using var terminal = new Terminal();
         var (shop, recipe) = (ScanDatabase.Of($"sqlite:{terminal.Write("connect/shop.db", "")}"), new Recipe("connectors/scan.md"));
-        await shop.RunAsync(
-            "CREATE TABLE orders (id integer PRIMARY KEY, customer text, amount int, updated_at datetime DEFAULT CURRENT_TIMESTAMP)",
-            "INSERT INTO orders (customer, amount) VALUES ('alice', 2), ('alice', 3)");
+        await terminal.RunAsync($"{recipe.Next("CREATE TABLE")}\n{recipe.Next("INSERT")}");
         await using var node = await terminal.StartNodeAsync("exec actorbroker-node");
 
         await terminal.RunAsync(recipe.Next("connect scan"), "is running");
