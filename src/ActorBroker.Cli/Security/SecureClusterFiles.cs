@@ -82,7 +82,7 @@ internal sealed class SecureClusterFiles(string folder, IReadOnlyList<string> ho
         return string.Create(CultureInfo.InvariantCulture, $$"""
             broker {
               node-id = {{index + 1}}
-              {{(hosts.Count(other => other == host) > 1 ? $"data-dir = {Quote(data)}" : "# data-dir = \"/var/lib/actorbroker\"")}}
+              {{(hosts.Count(other => other == host) > 1 ? $"data-dir = {Quote(data)}" : "# data-dir = \"/var/lib/actorbroker/data\"")}}
               kafka { {{listens}}, port = {{KafkaPort + offset}}, protocol = sasl_ssl }
               http.port = {{HttpPort + offset}}
               security {

@@ -11,8 +11,8 @@ internal static class StorageDefinitions
             "A node refuses producers, because its disk is almost full. Its records are safe and can be read.",
             """
             Enlarge the volume, or free space on it: the node continues by itself. Otherwise read the command that `actorbroker doctor`
-            prints. It purges the trash, or deletes old records for good with a `retention.bytes` limit that stays. If other files fill the
-            disk, it drains the node, so that you can replace the disk.
+            prints. That command purges the trash, or deletes old records for good by setting `retention.bytes`. If other files fill the
+            disk, the command drains the node, so that you can replace the disk.
             """)
         { Alerts = ["BrokerDiskFull"] },
         new("disk-nearly-full", Warning, "replication.md#full-disks",
@@ -21,9 +21,9 @@ internal static class StorageDefinitions
             later refuses producers.
             """,
             """
-            Enlarge the volume, or add a node. Otherwise read the command that `actorbroker doctor` prints. It purges the trash, or deletes
-            old records for good with a `retention.bytes` limit that stays. If other files fill the disk, it drains the node, so that you
-            can replace the disk.
+            Enlarge the volume, or add a node. Otherwise read the command that `actorbroker doctor` prints. That command purges the trash,
+            or deletes old records for good by setting `retention.bytes`. If other files fill the disk, the command drains the node, so that
+            you can replace the disk.
             """)
         { Alerts = ["BrokerDiskNearlyFull"] },
         new("slow-disk", Warning, "replication.md#slow-disks",
