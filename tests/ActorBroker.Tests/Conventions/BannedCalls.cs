@@ -172,7 +172,6 @@ public static class BannedCalls
             new Allowance("tests/ActorBroker.Node.Tests/ColdStartTests.cs", "gaps and pauses are the injected faults")),
         new("timer", @"\bnew PeriodicTimer\(", "Eventually",
             new Allowance("tests/ActorBroker.Tests/Support/AutoAdvancingTime.cs", "paces virtual time"),
-            new Allowance("tests/ActorBroker.Node.Tests/Compatibility/FirstRelease/", "samples, unchanged"),
             new Allowance("tests/ActorBroker.Benchmarks/", "load has a pace, and time is what is measured"),
             new Allowance("tests/ActorBroker.MultiNode/", "load has a pace"),
             new Allowance("tests/ActorBroker.Clients.Acceptance/Drivers/", "load has a pace")),

@@ -14,10 +14,6 @@ public sealed class ConventionTests
 
     private static IEnumerable<SourceFile> Tests => Repository.Sources.Where(file => file.IsIn("tests/"));
 
-    /// <summary>All sources except the compatibility programs of the first release, which must stay as they were written.</summary>
-    private static IEnumerable<SourceFile> Maintained =>
-        Repository.Sources.Where(file => !file.Path.Contains("/FirstRelease/", StringComparison.Ordinal));
-
     private static IEnumerable<SourceFile> Projects => Repository.Files("src").Concat(Repository.Files("tests"))
         .Where(path => path.EndsWith(".csproj", StringComparison.Ordinal)).Select(Repository.Read);
 
@@ -106,7 +102,7 @@ public sealed class ConventionTests
             name => new Finding(name, 1, $"not for the top level, which holds {string.Join(", ", TopLevelNames)} and dotfiles: move it.")));
 
     [Fact]
-    public void Lines_fit_the_declared_width() => None(Maintained.SelectMany(Readability.LongLines));
+    public void Lines_fit_the_declared_width() => None(Repository.Sources.SelectMany(Readability.LongLines));
 
     /// <summary><c>Readability</c> lists words that standard terms have replaced in identifiers. The samples are exempt, because the
     /// bookshop sample uses one of them, "book", in its ordinary sense.</summary>
@@ -117,7 +113,7 @@ public sealed class ConventionTests
         var released = Repository.Files("src").Where(path => path.EndsWith("PublicAPI.Shipped.txt", StringComparison.Ordinal))
             .Select(Repository.Read).SelectMany(Readability.ReleasedNames).Concat(ofAkka).ToHashSet();
 
-        None(Maintained.Where(file => !file.IsIn("src/Samples/")).SelectMany(file => Readability.RetiredWords(
+        None(Repository.Sources.Where(file => !file.IsIn("src/Samples/")).SelectMany(file => Readability.RetiredWords(
             file, name => released.Contains(name) || released.Contains($"{Path.GetFileNameWithoutExtension(file.Path)}:{name}"))));
     }
 
