@@ -73,14 +73,14 @@ internal sealed class SecuredCluster : IDisposable
         using var admin = _cluster[1].Admin();
         await admin.SetPasswordAsync(Application, Password, ct: end);
         await admin.SetPasswordAsync(Administrator, Password, ct: end);
-        await admin.AddAccessAsync(
+        await admin.CreateAclsAsync(
             [.. kinds.Select(kind => new AccessRule(kind, "*", false, $"User:{Application}", "*", AccessOperation.All, true))], ct: end);
         await _cluster.AwaitAllAsync(KnowsRulesAsync, "the rules are there");
 
         async Task<bool> KnowsRulesAsync(ClusterNode node)
         {
             using var asking = node.Admin();
-            return (await asking.ListAccessAsync(ct: end)).Count == kinds.Length;
+            return (await asking.ListAclsAsync(ct: end)).Count == kinds.Length;
         }
     }
 

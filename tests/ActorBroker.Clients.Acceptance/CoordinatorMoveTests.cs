@@ -26,7 +26,7 @@ public sealed class CoordinatorMoveTests
         Assert.Equal(1, consumer.Committed([new("t", 0)], TimeSpan.FromSeconds(30))[0].Offset.Value);
 
         await using var second = await NodeProcess.JoinAsync(first, 2, "broker.groups.offsets-partitions=1");
-        await admin.MovePartitionsAsync([new(Offsets, 0)], [new(2)]);
+        await admin.ReassignPartitionsAsync([new(Offsets, 0)], [new(2)]);
         await Eventually.TrueAsync(async () => (await admin.DescribeTopicsAsync([Offsets]))[0].Partitions[0].Leader.Value == 2);
         consumer.Assign(new TopicPartition("t", 0));
 

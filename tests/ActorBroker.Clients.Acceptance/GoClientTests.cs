@@ -140,7 +140,7 @@ public sealed class GoClientTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
     private static async Task MoveCoordinatorAsync(BrokerAdmin admin)
     {
-        await admin.MovePartitionsAsync([new(Offsets, 0)], [new(2)]);
+        await admin.ReassignPartitionsAsync([new(Offsets, 0)], [new(2)]);
         await Eventually.GetAsync(() => CoordinatorAsync(admin), node => node == 2);
     }
 }

@@ -42,7 +42,7 @@ public sealed class RollingSecurityTests : IAsyncLifetime, IDisposable
         {
             await admin.CreateTopicAsync(new NewTopic(Topic, Partitions, 3));
             await admin.SetPasswordAsync("app", "pencil");
-            await admin.AddAccessAsync(
+            await admin.CreateAclsAsync(
                 [.. new[] { ResourceKind.Topic, ResourceKind.Group }.Select(
                     kind => new AccessRule(kind, Topic, false, "User:app", "*", AccessOperation.All, true))]);
         }

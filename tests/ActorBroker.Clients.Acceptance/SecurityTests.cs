@@ -106,7 +106,7 @@ public sealed class SecurityTests(SecuredNode secured) : IClassFixture<SecuredNo
         await producer.ProduceAsync(topic, new() { Value = "before" });
         Assert.Equal("before", consumer.Consume(TimeLimit).Message.Value);
 
-        await admin.AddAccessAsync(
+        await admin.CreateAclsAsync(
             [.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(
                 what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{SecuredNode.User}", "*", what, false))]);
 
@@ -168,7 +168,7 @@ public sealed class SecurityTests(SecuredNode secured) : IClassFixture<SecuredNo
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/metrics")).StatusCode);
         using (var admin = secured.Administrator())
         {
-            await admin.AddAccessAsync(
+            await admin.CreateAclsAsync(
                 [new(
                     ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{SecuredNode.User}", "127.0.0.1", AccessOperation.Describe,
                     true)]);

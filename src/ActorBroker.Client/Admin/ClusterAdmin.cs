@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
@@ -170,28 +169,6 @@ public static class ClusterAdmin
     public static Task<IReadOnlyList<TopicPartition>> CancelReassignmentsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, null, timeout, ct);
-
-    /// <summary>The earlier name of <see cref="ListReassignmentsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.ListReassignmentsAsync(timeout, ct);
-
-    /// <summary>The earlier name of <see cref="ReassignPartitionsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task MovePartitionsAsync(
-        this BrokerAdmin admin,
-        IReadOnlyCollection<TopicPartition> partitions,
-        IReadOnlyCollection<NodeId> to,
-        TimeSpan? timeout = null,
-        CancellationToken ct = default) =>
-        admin.ReassignPartitionsAsync(partitions, to, timeout, ct);
-
-    /// <summary>The earlier name of <see cref="CancelReassignmentsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task<IReadOnlyList<TopicPartition>> CancelMovesAsync(
-        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.CancelReassignmentsAsync(partitions, timeout, ct);
 
     /// <summary>Lists the topics of which a node has replicas. The caller needs the Describe permission on the cluster, but no permission
     /// on the topics.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
@@ -148,24 +147,6 @@ public static class SecurityAdmin
             ct).ConfigureAwait(false);
         return count;
     }
-
-    /// <summary>The earlier name of <see cref="ListAclsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task<IReadOnlyList<AccessRule>> ListAccessAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.ListAclsAsync(timeout, ct);
-
-    /// <summary>The earlier name of <see cref="CreateAclsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task AddAccessAsync(
-        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.CreateAclsAsync(rules, timeout, ct);
-
-    /// <summary>The earlier name of <see cref="DeleteAclsAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task<int> RemoveAccessAsync(
-        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.DeleteAclsAsync(rules, timeout, ct);
 
     /// <summary>Changes a user's credentials for all mechanisms in one request. Apache Kafka allows only one change per user in a request,
     /// so after its rejection this method sends one request per mechanism.</summary>

@@ -13,7 +13,7 @@ public static class BrokerGateway
         akka.remote.dot-netty.tcp.maximum-frame-size = 8m    # as nodes have it: Akka drops a larger message, with a line in its log
         akka.actor {
           serializers.actorbroker-door = "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages"
-          serialization-bindings { "ActorBroker.Messages.Door.IDoorMessage, ActorBroker.Messages" = actorbroker-door }
+          serialization-bindings { "ActorBroker.Messages.Door.IGatewayMessage, ActorBroker.Messages" = actorbroker-door }
           serialization-identifiers { "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages" = 4712 }
         }
         """);

@@ -2,12 +2,9 @@ using System.Text;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>An immutable message to or from the <see cref="BrokerGateway"/>, whose earlier name, Door, remains in some type names. With
-/// Akka's <c>Ask</c>, use this as the reply type to receive both successes and failures.</summary>
+/// <summary>An immutable message to or from the <see cref="BrokerGateway"/>. With Akka's <c>Ask</c>, use this as the reply type to
+/// receive both successes and failures.</summary>
 public interface IGatewayMessage;
-
-/// <summary>The earlier name of <see cref="IGatewayMessage"/>, to which the serializer is bound.</summary>
-public interface IDoorMessage : IGatewayMessage;
 
 /// <summary>
 /// Command: write one record. The reply is <see cref="Produced"/> or <see cref="ProduceFailed"/>. Order is preserved per sender and
@@ -15,7 +12,7 @@ public interface IDoorMessage : IGatewayMessage;
 /// </summary>
 /// <param name="Key">Selects the partition, as in Kafka clients. With a null key, any partition may be used.</param>
 /// <param name="Correlation">Echoed in the reply.</param>
-public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, long Correlation = 0) : IDoorMessage
+public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, long Correlation = 0) : IGatewayMessage
 {
     /// <summary>Encodes the key and value as UTF-8.</summary>
     public Produce(string topic, string? key, string? value, long correlation = 0)
@@ -45,12 +42,12 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
 public sealed record DoorHeader(string Name, ReadOnlyMemory<byte>? Value);
 
 /// <summary>Reply: the record is in the log, with the durability configured for the topic.</summary>
-public sealed record Produced(string Topic, int Partition, long Offset, long Correlation) : IDoorMessage;
+public sealed record Produced(string Topic, int Partition, long Offset, long Correlation) : IGatewayMessage;
 
 /// <summary>Reply: the write failed. After a timeout it may still have succeeded.</summary>
 /// <param name="Reason">A human-readable message.</param>
 /// <param name="IsRetriable">Whether the same request may succeed later.</param>
-public sealed record ProduceFailed(string Topic, string Reason, bool IsRetriable, long Correlation) : IDoorMessage;
+public sealed record ProduceFailed(string Topic, string Reason, bool IsRetriable, long Correlation) : IGatewayMessage;
 
 /// <summary>Request: read a partition from an offset. The reply is <see cref="Records"/> or <see cref="ReadFailed"/>.</summary>
 /// <param name="Offset">The first offset to read, <see cref="Earliest"/> or <see cref="Latest"/>.</param>
@@ -59,7 +56,7 @@ public sealed record ProduceFailed(string Topic, string Reason, bool IsRetriable
 /// (<c>akka.remote.dot-netty.tcp.maximum-frame-size</c> of both systems). Use 0 with <see cref="Latest"/> to get only the end offset,
 /// without activating a passivated partition.
 /// </param>
-public sealed record Read(string Topic, int Partition, long Offset, int BytesMax = 256 * 1024) : IDoorMessage
+public sealed record Read(string Topic, int Partition, long Offset, int BytesMax = 256 * 1024) : IGatewayMessage
 {
     /// <summary>The earliest retained record.</summary>
     public const long Earliest = -2;
@@ -78,7 +75,7 @@ public sealed record Read(string Topic, int Partition, long Offset, int BytesMax
 /// <param name="Next">The next offset to read.</param>
 /// <param name="End">The offset of the next record to be written.</param>
 public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation)
-    : IDoorMessage;
+    : IGatewayMessage;
 
 /// <summary>A record that was read.</summary>
 /// <param name="TimestampMs">Milliseconds since 1970, UTC.</param>
@@ -97,8 +94,8 @@ public sealed record DoorRecord(
 /// <summary>Reply: nothing was read.</summary>
 /// <param name="Reason">A human-readable message.</param>
 /// <param name="IsRetriable">Whether the same request may succeed later.</param>
-public sealed record ReadFailed(string Topic, int Partition, string Reason, bool IsRetriable, long Correlation) : IDoorMessage;
+public sealed record ReadFailed(string Topic, int Partition, string Reason, bool IsRetriable, long Correlation) : IGatewayMessage;
 
 /// <summary>A request that a gateway forwards to the partition's leader.</summary>
 /// <param name="Message">A <see cref="Produce"/> or <see cref="Read"/>.</param>
-public sealed record PassedOn(IDoorMessage Message) : IDoorMessage;
+public sealed record PassedOn(IGatewayMessage Message) : IGatewayMessage;

@@ -5,7 +5,7 @@ using Akka.Serialization;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Serializes the messages of the Akka gateway (<see cref="IDoorMessage"/>). A manifest is a character for the type and a digit
+/// <summary>Serializes the messages of the Akka gateway (<see cref="IGatewayMessage"/>). A manifest is a character for the type and a digit
 /// for the version. Later releases may append fields, which earlier ones ignore; any other change needs a new version.</summary>
 /// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
 public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
@@ -55,7 +55,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
             "S1" => new Records(from.Text(), from.Int32(), from.Int64(), from.Int64(), from.List(ReadRecord), from.Int64()),
             "E1" => new ReadFailed(from.Text(), from.Int32(), from.Text(), from.Flag(), from.Int64()),
             "N1" => new PassedOn(from.Text() is var inner && inner is "P1" or "R1"
-                ? (IDoorMessage)FromBinary(from.ReadRemaining(), inner)
+                ? (IGatewayMessage)FromBinary(from.ReadRemaining(), inner)
                 : throw new SerializationException($"a message [{inner}] is not passed on")),
             _ => throw new SerializationException(
                 $"The manifest [{manifest}] is not known to this version of the Akka gateway. Is the other side newer?"),

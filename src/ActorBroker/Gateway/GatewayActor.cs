@@ -20,7 +20,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerDoor"/>. A request for a
+/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerGateway"/>. A request for a
 /// partition led elsewhere is forwarded once, to the leader's gateway.</summary>
 /// <remarks>"Door" is the gateway's name in the public API.</remarks>
 internal sealed class GatewayActor : ReceiveActor, IWithTimers
@@ -93,7 +93,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
     private Produce WithCurrentAuditTopic(Produce command) =>
         command.Topic == _node.Security.Access.AuditTopic ? command with { Topic = _node.Security.Access.CurrentAuditTopic! } : command;
 
-    private void Accept(IDoorMessage message, bool isForwarded, NodeId? waiting = null)
+    private void Accept(IGatewayMessage message, bool isForwarded, NodeId? waiting = null)
     {
         var request = new GatewayRequest(Sender, message, isForwarded, _node.Now() + _settings.RequestTimeout) { ForwardingNode = waiting };
         if (_pending.Count >= _settings.RequestsMax)
@@ -261,7 +261,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
             case RouteMissReason.Elsewhere
                 when !request.IsForwarded
                     && image.Nodes[image.LeaderOf(image.Partition(request.ResolvedPartition)!)].AkkaAddress is { Length: > 0 } address:
-                Context.ActorSelection(address + BrokerDoor.Path).Tell(new PassedOn(request.Message), request.Client);
+                Context.ActorSelection(address + BrokerGateway.Path).Tell(new PassedOn(request.Message), request.Client);
                 break;
             case RouteMissReason.Unknown:
                 request.Fail($"there is no partition {partition}", isRetriable: false, Self);

@@ -9,11 +9,11 @@ namespace ActorBroker.Gateway;
 /// <summary>A pending gateway request.</summary>
 /// <remarks>Owner: the <see cref="GatewayActor"/>. "Door" is the gateway's name in the public API.</remarks>
 /// <param name="isForwarded">Another node's gateway has forwarded it.</param>
-internal sealed class GatewayRequest(IActorRef client, IDoorMessage message, bool isForwarded, TimeSpan deadline)
+internal sealed class GatewayRequest(IActorRef client, IGatewayMessage message, bool isForwarded, TimeSpan deadline)
 {
     public IActorRef Client => client;
 
-    public IDoorMessage Message => message;
+    public IGatewayMessage Message => message;
 
     public bool IsForwarded => isForwarded;
 

@@ -87,7 +87,7 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
 
     /// <param name="node">Null for the leader.</param>
     public async Task<ReplicaFigures> ReplicaAsync(NodeId? node = null) =>
-        (await Admin.DescribeFiguresAsync(node ?? (await DescribeAsync()).Leader))!.Topics.Single(topic => topic.Name == name).Replicas[0];
+        (await Admin.DescribeMetricsAsync(node ?? (await DescribeAsync()).Leader))!.Topics.Single(topic => topic.Name == name).Replicas[0];
 
     public Task UploadedAsync(int megabytes, long localBytesMax = long.MaxValue) => UntilAsync(async () =>
         await ReplicaAsync() is var leader && leader.RemoteBytes >= megabytes * 1_000_000L && leader.Bytes <= localBytesMax);

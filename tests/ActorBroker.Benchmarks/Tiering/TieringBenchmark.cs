@@ -167,7 +167,7 @@ internal static class TieringBenchmark
         var (clock, fourth) = (Stopwatch.StartNew(), new NodeId(4));
         fleet.StartNew(fourth.Value);
         await fleet[fourth.Value].Ready;
-        await topic.Admin.MovePartitionsAsync([topic.Partition], [.. (await topic.DescribeAsync()).Replicas, fourth]);
+        await topic.Admin.ReassignPartitionsAsync([topic.Partition], [.. (await topic.DescribeAsync()).Replicas, fourth]);
         await TieredTopic.UntilAsync(async () => (await topic.DescribeAsync()).InSync.Contains(fourth));
         Console.WriteLine($"history of {megabytes} MB: a fourth node is in sync {clock.Elapsed.TotalSeconds:0.0} s after its start "
             + $"(goal 15), and holds {(await topic.ReplicaAsync(fourth)).Bytes / 1e6:0} MB");

@@ -51,7 +51,7 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     public async Task Stored_acl_that_matches_no_user_is_listed_in_full_and_can_be_removed(string principal)
     {
         using var admin = new BrokerAdmin(new AdminOptions([broker.Bootstrap]));
-        await admin.AddAccessAsync([new(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, IsAllowed: false)]);
+        await admin.CreateAclsAsync([new(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, IsAllowed: false)]);
 
         var listed = (await RunAsync($"access list --user {principal}")).Ok();
 

@@ -268,7 +268,7 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
         for (var turn = 0; !scrub.IsCompleted; turn++)
         {
             NodeId[] replicas = [.. Enumerable.Range(turn, 3).Select(each => new NodeId((each % 3) + 1))];
-            await admin.MovePartitionsAsync([new("t", 0)], replicas);
+            await admin.ReassignPartitionsAsync([new("t", 0)], replicas);
             await admin.ElectLeadersAsync([new("t", 0)]);
         }
 
@@ -286,7 +286,7 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
         {
             Security = new ClientSecurity { Mechanism = "SCRAM-SHA-256", User = "root", Password = "secret" },
         });
-        await root.AddAccessAsync(
+        await root.CreateAclsAsync(
             [new(ResourceKind.Cluster, AccessRule.ClusterName, false, "User:*", "*", AccessOperation.Describe, IsAllowed: true)]);
         await root.CreateTopicAsync(new NewTopic("t", 200));
 

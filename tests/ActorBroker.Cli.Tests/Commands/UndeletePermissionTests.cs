@@ -93,7 +93,7 @@ public sealed class UndeletePermissionTests : IAsyncLifetime, IDisposable
 
     private BrokerAdmin AdminOf(string user) => new(new AdminOptions(_node.Bootstrap) { Security = ClientSecurity.Of(SettingsOf(user)) });
 
-    private Task GrantAsync(string topic, params AccessOperation[] operations) => _admin.AddAccessAsync(
+    private Task GrantAsync(string topic, params AccessOperation[] operations) => _admin.CreateAclsAsync(
         [.. operations.Select(operation => new AccessRule(ResourceKind.Topic, topic, false, "User:ann", "*", operation, true))]);
 
     private (bool IsAllowed, string What)[] AuditOfAnn() =>

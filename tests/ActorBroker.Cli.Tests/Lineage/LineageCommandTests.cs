@@ -161,7 +161,7 @@ public sealed class LineageCommandTests(BrokerFixture broker) : IClassFixture<Br
         using var folder = new TemporaryFolder();
         using var admin = AdminOf("admin");
         await admin.SetPasswordAsync("ann", "pw");
-        await admin.AddAccessAsync([Allow(ResourceKind.Topic, "open", AccessOperation.Write), Allow(ResourceKind.Group, "open")]);
+        await admin.CreateAclsAsync([Allow(ResourceKind.Topic, "open", AccessOperation.Write), Allow(ResourceKind.Group, "open")]);
         foreach (var topic in new[] { "open", "secret" })
         {
             await admin.CreateTopicAsync(new NewTopic(topic, 1));
@@ -183,7 +183,7 @@ public sealed class LineageCommandTests(BrokerFixture broker) : IClassFixture<Br
         Assert.Equal(1, MapOf(run).Edges.Single(edge => edge.To == "group:open").Lag);
         Assert.Contains("your ACLs", Assert.Single(MapOf(run).Warnings), StringComparison.Ordinal);
         (await RunAsync("ann", "lineage", "secret")).FailedWith(1);
-        await admin.AddAccessAsync([Allow(ResourceKind.Cluster, AccessRule.ClusterName)]);
+        await admin.CreateAclsAsync([Allow(ResourceKind.Cluster, AccessRule.ClusterName)]);
         Assert.Contains(MapOf(await RunAsync("ann", "lineage", "--json")).Vertices, vertex => vertex.User == "admin");
 
         static AccessRule Allow(ResourceKind kind, string name, AccessOperation operation = AccessOperation.Describe) =>

@@ -243,18 +243,18 @@ public sealed class ClusterLinkTests(LinkFixture fixture) : IClassFixture<LinkFi
         var theirs = new AccessRule(ResourceKind.Topic, "rest", false, "User:theirs", "*", AccessOperation.Read, true);
         var ours = theirs with { Principal = "User:ours" };
         await CreateAsync("rest", "a", "b");
-        await fixture.Source.AddAccessAsync([theirs]);
-        await fixture.Target.AddAccessAsync([ours]);
+        await fixture.Source.CreateAclsAsync([theirs]);
+        await fixture.Target.CreateAclsAsync([ours]);
         await fixture.Source.AlterQuotaAsync([new("user", "theirs")], new Dictionary<string, double> { ["producer_byte_rate"] = 5000 });
         await fixture.Source.AlterGroupOffsetsAsync("readers", new Dictionary<TopicPartition, Offset> { [partition] = new(4) });
         var link = new ClusterLink(fixture.Source, fixture.Target, Options("rest"));
 
         var status = await RunAsync(
             link, async status => status.Values.Count(value => value == "copied") == 2 && await CommittedAsync() == 2);
-        Assert.Contains(theirs, await fixture.Target.ListAccessAsync());
+        Assert.Contains(theirs, await fixture.Target.ListAclsAsync());
         Assert.Equal(5000, Assert.Single(await fixture.Target.ListQuotasAsync()).Limits["producer_byte_rate"]);
 
-        await fixture.Source.RemoveAccessAsync([theirs]);
+        await fixture.Source.DeleteAclsAsync([theirs]);
         await fixture.Source.AlterQuotaAsync([new("user", "theirs")], remove: ["producer_byte_rate"]);
         await AppendAsync(fixture.Source, "rest", "c", "d", "e");
         await fixture.Source.DeleteRecordsAsync(partition, new Offset(3));
@@ -262,7 +262,7 @@ public sealed class ClusterLinkTests(LinkFixture fixture) : IClassFixture<LinkFi
 
         Assert.Contains("deleted offsets 2 to 2", status["topic rest"]);
         Assert.Equal(["3:d", "4:e"], await ReadAsync(fixture.TargetNode, "rest"));
-        Assert.Equal([ours], await fixture.Target.ListAccessAsync());
+        Assert.Equal([ours], await fixture.Target.ListAclsAsync());
         Assert.Empty(await fixture.Target.ListQuotasAsync());
 
         async Task<long?> CommittedAsync() =>

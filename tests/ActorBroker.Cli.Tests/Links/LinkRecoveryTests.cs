@@ -131,7 +131,7 @@ public sealed class LinkRecoveryTests(LinkFixture fixture) : IClassFixture<LinkF
         var own = new AccessRule(ResourceKind.Topic, "owned", false, "User:both", "*", AccessOperation.Read, false);
         var (theirs, old) = (own with { Principal = "User:theirs" }, own with { Principal = "User:old" });
         await fixture.Source.CreateTopicAsync(new NewTopic("owned", 1));
-        await Task.WhenAll(fixture.Source.AddAccessAsync([own, theirs, old]), fixture.Target.AddAccessAsync([own, old]));
+        await Task.WhenAll(fixture.Source.CreateAclsAsync([own, theirs, old]), fixture.Target.CreateAclsAsync([own, old]));
         await Task.WhenAll(SetQuotaAsync(fixture.Source, 1000), SetQuotaAsync(fixture.Target, 2000));
         var link = new ClusterLink(fixture.Source, fixture.Target, Options("owned"));
 
@@ -139,14 +139,14 @@ public sealed class LinkRecoveryTests(LinkFixture fixture) : IClassFixture<LinkF
         // before storing it.
         var announced = await link.RunAsync(new Dictionary<string, string> { [$"acl {old}"] = "copied" })
             .FirstAsync(now => now.ContainsKey($"acl {theirs}"));
-        Assert.DoesNotContain(theirs, await fixture.Target.ListAccessAsync());
+        Assert.DoesNotContain(theirs, await fixture.Target.ListAclsAsync());
         Assert.Contains("has its own value, 2000", Assert.Single(ClusterLink.ProblemsIn(announced)));
-        await RunAsync(link, async _ => (await fixture.Target.ListAccessAsync()).Contains(theirs), announced);
-        await fixture.Source.RemoveAccessAsync([own, theirs, old]);
+        await RunAsync(link, async _ => (await fixture.Target.ListAclsAsync()).Contains(theirs), announced);
+        await fixture.Source.DeleteAclsAsync([own, theirs, old]);
         await fixture.Source.AlterQuotaAsync([new("user", "both")], remove: ["producer_byte_rate"]);
         var status = await RunAsync(link, now => Task.FromResult(!now.ContainsKey($"acl {theirs}")), announced);
 
-        Assert.Equal([own, old], (await fixture.Target.ListAccessAsync()).OrderBy(rule => rule.Principal, StringComparer.Ordinal));
+        Assert.Equal([own, old], (await fixture.Target.ListAclsAsync()).OrderBy(rule => rule.Principal, StringComparer.Ordinal));
         Assert.Equal(2000, Assert.Single(await fixture.Target.ListQuotasAsync()).Limits["producer_byte_rate"]);
         Assert.StartsWith($"acl {old} is not copied: the source has removed it", Assert.Single(ClusterLink.ProblemsIn(status)));
 

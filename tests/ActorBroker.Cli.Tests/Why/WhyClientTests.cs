@@ -141,7 +141,7 @@ public sealed class WhyClientTests(WhyCommandFixture fixture) : IClassFixture<Wh
             Security = new ClientSecurity { Mechanism = "SCRAM-SHA-256", User = "root", Password = "secret" },
         });
         await root.CreateTopicAsync(new NewTopic("orders"));
-        await root.AddAccessAsync(
+        await root.CreateAclsAsync(
             [Rule(ResourceKind.Topic, AccessRule.Everything, AccessOperation.Read),
                 Rule(ResourceKind.Group, AccessRule.Everything, AccessOperation.Read)]);
         await WhyCommandFixture.AwaitCoordinatorsAsync(node);
@@ -152,7 +152,7 @@ public sealed class WhyClientTests(WhyCommandFixture fixture) : IClassFixture<Wh
         Assert.Contains(
             $"requires Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error,
             StringComparison.Ordinal);
-        await root.AddAccessAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
+        await root.CreateAclsAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
         await node.ExpectAsync(
             "", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
 

@@ -57,10 +57,10 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         // A disk that fails all writes: a new replica never catches up, and an existing one falls behind.
         _files[2].Broken = "single";
         await WriteAsync("single", 3);
-        await _admin.MovePartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
+        await _admin.ReassignPartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
         await First.ExpectAsync(
             "topic single", "the cluster began moving single-0 from node 3 to node 2: an operator assigned the replicas to node 2");
-        await _admin.CancelMovesAsync([new TopicPartition("single", 0)]);
+        await _admin.CancelReassignmentsAsync([new TopicPartition("single", 0)]);
         await First.ExpectAsync("topic single", "the cluster cancelled moving single-0 from node 3 to node 2: an operator requested it");
         _files[3].Broken = "orders";
         await ElectPreferredLeaderAsync("orders", 2);
@@ -142,7 +142,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("node 3", "node 3 has lost its data: it was started with another data folder");
         await Eventually.TrueAsync(
             async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3
-                && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
+                && (await _admin.ListReassignmentsAsync()).Count == 0, TimeLimit);
 
         (await First.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok();
         await First.ExpectAsync("topic orders", "the cluster finished removing orders-0 from node #: the other replicas have agreed");
@@ -191,10 +191,10 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             await _admin.CreateTopicAsync(new NewTopic(topic, 1, nodes.Length));
         }
 
-        await _admin.MovePartitionsAsync([new TopicPartition(topic, 0)], replicas);
+        await _admin.ReassignPartitionsAsync([new TopicPartition(topic, 0)], replicas);
         await Eventually.TrueAsync(
             async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas)
-                && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
+                && (await _admin.ListReassignmentsAsync()).Count == 0, TimeLimit);
         await ElectPreferredLeaderAsync(topic, nodes[0]);
     }
 

@@ -187,16 +187,16 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         await WithTimeout(Admin.CreateTopicAsync(new NewTopic("named", 1)));
 
         await WithTimeout(Admin.CreateAclsAsync(acls));
-        Assert.Equal(acls, await WithTimeout(Admin.ListAccessAsync()));
-        Assert.Equal(1, await WithTimeout(Admin.RemoveAccessAsync(acls)));
-        await WithTimeout(Admin.AddAccessAsync(acls));
+        Assert.Equal(acls, await WithTimeout(Admin.ListAclsAsync()));
+        Assert.Equal(1, await WithTimeout(Admin.DeleteAclsAsync(acls)));
+        await WithTimeout(Admin.CreateAclsAsync(acls));
         Assert.Equal(acls, await WithTimeout(Admin.ListAclsAsync()));
         Assert.Equal(1, await WithTimeout(Admin.DeleteAclsAsync(acls)));
 
         Assert.Empty(await WithTimeout(Admin.ListReassignmentsAsync()));
-        Assert.Empty(await WithTimeout(Admin.ListMovesAsync()));
+        Assert.Empty(await WithTimeout(Admin.ListReassignmentsAsync()));
         Assert.Contains((await WithTimeout(Admin.DescribeMetricsAsync(node)))!.Topics, topic => topic.Name == "named");
-        Assert.Contains((await WithTimeout(Admin.DescribeFiguresAsync(node)))!.Topics, topic => topic.Name == "named");
+        Assert.Contains((await WithTimeout(Admin.DescribeMetricsAsync(node)))!.Topics, topic => topic.Name == "named");
     }
 
     [Fact]

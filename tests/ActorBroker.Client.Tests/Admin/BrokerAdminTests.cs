@@ -443,8 +443,8 @@ public sealed class BrokerAdminTests : IDisposable
         });
         TopicPartition[] both = [Orders, new("orders", 1)];
 
-        Assert.Equal([both[1]], await _admin.CancelMovesAsync(both));
-        var refused = await Assert.ThrowsAsync<BrokerException>(() => _admin.MovePartitionsAsync(both, [new NodeId(7)]));
+        Assert.Equal([both[1]], await _admin.CancelReassignmentsAsync(both));
+        var refused = await Assert.ThrowsAsync<BrokerException>(() => _admin.ReassignPartitionsAsync(both, [new NodeId(7)]));
 
         Assert.StartsWith(
             "The reassignment of orders-0 was not started, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
@@ -454,7 +454,7 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task Unsupported_API_fails_at_once()
     {
         _brokers.Missing.Add(ApiKey.ListPartitionReassignments);
-        Assert.Equal(SessionError.UnsupportedVersion, (await Assert.ThrowsAsync<BrokerException>(() => _admin.ListMovesAsync())).Error);
+        Assert.Equal(SessionError.UnsupportedVersion, (await Assert.ThrowsAsync<BrokerException>(() => _admin.ListReassignmentsAsync())).Error);
     }
 
     private AdminOptions Options() => new("n:1")

@@ -58,7 +58,7 @@ public sealed class GatewayConditionTests(KeyNode node) : IClassFixture<KeyNode>
     }
 
     private Task<object> SendAsync(string topic, string? value, string expected, int? partition = null) =>
-        node.Node.System.ActorSelection(Door.BrokerDoor.Path).Ask<object>(
+        node.Node.System.ActorSelection(Door.BrokerGateway.Path).Ask<object>(
             new Door.Produce(topic, Alice, value) { Partition = partition, Headers = [new("expected-version", Bytes(expected))] },
             TimeSpan.FromSeconds(60));
 }

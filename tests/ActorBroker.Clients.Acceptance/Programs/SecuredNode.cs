@@ -42,7 +42,7 @@ public sealed class SecuredNode : IAsyncLifetime, IDisposable
             $$"""broker.security.oauth={ keys = "{{PublishKey()}}", issuer = issuer, audience = brokers }""");
         using var admin = Administrator();
         await admin.SetPasswordAsync(User, Password);
-        await admin.AddAccessAsync(
+        await admin.CreateAclsAsync(
         [
             new AccessRule(ResourceKind.Topic, "app-", true, AccessRule.UserPrefix + User, "*", AccessOperation.All, true),
             new AccessRule(ResourceKind.Group, "app", false, AccessRule.UserPrefix + User, "*", AccessOperation.All, true),

@@ -62,7 +62,7 @@ internal static class CatalogNode
     public static async Task AddReaderAsync(this SecuredNode node, string user, string topic)
     {
         await node.Administrator.Admin.SetPasswordAsync(user, node.Password);
-        await node.Administrator.Admin.AddAccessAsync(
+        await node.Administrator.Admin.CreateAclsAsync(
             [new(ResourceKind.Topic, topic, false, $"User:{user}", "*", AccessOperation.Read, true)]);
         await Eventually.GetAsync(() => node.RequestAsync(user, $"GET {TablesPath}/{topic}"), response => response.Status == 200);
     }

@@ -13,12 +13,12 @@ public sealed class AuditTests(SecuredNode node)
     [Fact]
     public async Task Every_ACL_of_a_large_request_is_audited_and_an_oversized_request_is_rejected()
     {
-        await Admin.AddAccessAsync([.. Padding(30), Rule("needle")]);
+        await Admin.CreateAclsAsync([.. Padding(30), Rule("needle")]);
         await node.AuditedAsync("admin", "may Read Topic needle");
 
-        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.AddAccessAsync([.. Padding(5000), Rule("pin")]));
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.CreateAclsAsync([.. Padding(5000), Rule("pin")]));
         Assert.Contains("send fewer", refused.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain(Rule("pin"), await Admin.ListAccessAsync());
+        Assert.DoesNotContain(Rule("pin"), await Admin.ListAclsAsync());
 
         static IEnumerable<AccessRule> Padding(int count) =>
             Enumerable.Range(0, count).Select(number => Rule($"{number}".PadLeft(240, 'x')));

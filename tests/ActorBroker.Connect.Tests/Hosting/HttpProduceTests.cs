@@ -30,7 +30,7 @@ public sealed class HttpProduceTests(SecuredNode node)
         var admin = node.Administrator.Admin;
         await admin.CreateTopicAsync(new NewTopic("billing.dead-letters"));
         await admin.CreateTopicAsync(new NewTopic("billing.retry", Configs: new Dictionary<string, string> { ["retry.delays"] = "1s" }));
-        await admin.AddAccessAsync([new(ResourceKind.Topic, "billing.retry", false, "User:shop", "*", AccessOperation.Write, true)]);
+        await admin.CreateAclsAsync([new(ResourceKind.Topic, "billing.retry", false, "User:shop", "*", AccessOperation.Write, true)]);
 
         Assert.Contains(
             "Write Topic billing.dead-letters",

@@ -41,7 +41,7 @@ public sealed class SecuredNode : IAsyncLifetime
         Administrator = ClientOf("admin");
         await Administrator.Admin.SetPasswordAsync("shop", Password);
         await Administrator.Admin.SetPasswordAsync("wide", Password);
-        await Administrator.Admin.AddAccessAsync(
+        await Administrator.Admin.CreateAclsAsync(
         [
             new(ResourceKind.Topic, "shop", true, "User:shop", "*", AccessOperation.Write, true),
             new(ResourceKind.Topic, "for-all-users", false, "User:*", "*", AccessOperation.All, true),

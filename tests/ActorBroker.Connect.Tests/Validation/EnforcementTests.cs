@@ -116,7 +116,7 @@ public sealed class EnforcementTests(ValidatedNode node) : IClassFixture<Validat
     public async Task The_gateway_validates_each_record_and_keeps_their_order()
     {
         var topic = await node.JsonTopicAsync();
-        var gateway = await node.Harness.Node.System.ActorSelection(BrokerDoor.Path).ResolveOne(ConnectHarness.TimeLimit);
+        var gateway = await node.Harness.Node.System.ActorSelection(BrokerGateway.Path).ResolveOne(ConnectHarness.TimeLimit);
         string[] values = [.. Enumerable.Range(0, 50).Select(n => $$"""{"n":{{(n % 10 == 9 ? "null" : n)}}}""")];
 
         var replies = await Task.WhenAll(values.Select(value => gateway.Ask(new Produce(topic, "k", value), ConnectHarness.TimeLimit)));

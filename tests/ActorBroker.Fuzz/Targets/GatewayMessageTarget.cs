@@ -9,7 +9,7 @@ internal sealed class GatewayMessageTarget : FuzzTarget
 {
     private static readonly DoorSerializer Serializer = new(null!);
 
-    private static readonly IDoorMessage[] Messages =
+    private static readonly IGatewayMessage[] Messages =
     [
         new Produce(
             "orders", "key", "value", 7) { Partition = 3, TimestampMs = 5, Headers = [new("name", null), new("name", "x"u8.ToArray())] },

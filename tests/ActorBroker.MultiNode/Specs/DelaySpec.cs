@@ -50,7 +50,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
         // The killed node must learn which records were released in its absence, and then lead.
         await cluster.StartAsync(leader);
         await cluster.AwaitImagesAsync(image => image.IsComplete(3), "all nodes are there");
-        await client.Admin.MovePartitionsAsync([new TopicPartition(Retry, 0)], [new NodeId(leader)]);
+        await client.Admin.ReassignPartitionsAsync([new TopicPartition(Retry, 0)], [new NodeId(leader)]);
         await cluster.AwaitImagesAsync(
             image => image.Topic(Retry)!.Partitions[0] is { Replicas: [var only], IsMoving: false } && only == leader,
             "it is the only replica");
@@ -58,7 +58,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await ReadAsync(2 * Count);
         await Task.WhenAll(cluster.Nodes.Select(node => node.StepClockAsync(TimeSpan.Zero)));
         await cluster.AwaitAllAsync(
-            async node => await client.Admin.DescribeFiguresAsync(new NodeId(node.Id)) is { ClockProblem: null }, "all trust their clocks");
+            async node => await client.Admin.DescribeMetricsAsync(new NodeId(node.Id)) is { ClockProblem: null }, "all trust their clocks");
         await SendAsync("last", _ => new(DeliveryHeaders.After, "10"u8.ToArray()));
         await ReadAsync(3 * Count);
 

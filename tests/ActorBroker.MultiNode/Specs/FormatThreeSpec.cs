@@ -22,7 +22,7 @@ public sealed class FormatThreeSpec
 
         Assert.Equal(["a", "b"], await client.ConsumeAsync("orders", 0));
         Assert.Equal("200", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "segment.bytes").Value);
-        Assert.Equal("Group:devs", Assert.Single(await admin.ListAccessAsync()).Principal);
+        Assert.Equal("Group:devs", Assert.Single(await admin.ListAclsAsync()).Principal);
         Assert.Equal(5, Assert.Single(await admin.ListQuotasAsync()).Limits["controller_mutation_rate"]);
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = Group, ResourceName = "billing" }] };
         var configs = (await client.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs;

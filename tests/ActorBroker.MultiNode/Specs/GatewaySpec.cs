@@ -21,8 +21,8 @@ public sealed class GatewaySpec(ITestOutputHelper output)
 
         using var shop = ActorSystem.Create("shop", ConfigurationFactory.ParseString("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
-            """).WithFallback(BrokerDoor.Config));
-        var gateway = shop.ActorSelection(cluster[1].AkkaAddress + BrokerDoor.Path);
+            """).WithFallback(BrokerGateway.Config));
+        var gateway = shop.ActorSelection(cluster[1].AkkaAddress + BrokerGateway.Path);
 
         for (var partition = 0; partition < Partitions; partition++)
         {

@@ -72,8 +72,8 @@ public sealed class ReassignmentSpec(ITestOutputHelper output)
         using var admin = node.Admin();
         foreach (var same in Enumerable.Range(0, partitions).ToLookup(target, partition => new TopicPartition("orders", partition)))
         {
-            if (same.Key is { } to) await admin.MovePartitionsAsync([.. same], [new NodeId(to)]);
-            else Assert.Equal(same, await admin.CancelMovesAsync([.. same]));
+            if (same.Key is { } to) await admin.ReassignPartitionsAsync([.. same], [new NodeId(to)]);
+            else Assert.Equal(same, await admin.CancelReassignmentsAsync([.. same]));
         }
     }
 }

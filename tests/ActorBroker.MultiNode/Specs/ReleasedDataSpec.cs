@@ -182,7 +182,7 @@ public sealed class ReleasedDataSpec
     private static async Task WriteNewerAsync(BrokerClient client, BrokerAdmin admin)
     {
         await admin.SetPasswordAsync("shop", "pencil");
-        await admin.AddAccessAsync([Rule]);
+        await admin.CreateAclsAsync([Rule]);
         await new ConnectorCatalog(client)
             .PutAsync(new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders" }));
         await admin.CreateTopicAsync(new NewTopic(Reminders, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
@@ -194,7 +194,7 @@ public sealed class ReleasedDataSpec
     private static async Task VerifyNewerAsync(BrokerClient client, BrokerAdmin admin)
     {
         Assert.Equal("shop", Assert.Single(await admin.ListUsersAsync()).Key);
-        Assert.Equal(Rule, Assert.Single(await admin.ListAccessAsync()));
+        Assert.Equal(Rule, Assert.Single(await admin.ListAclsAsync()));
         Assert.Equal("orders", (await new ConnectorCatalog(client).ListAsync())["archive"].Settings["topics"]);
         using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string>());

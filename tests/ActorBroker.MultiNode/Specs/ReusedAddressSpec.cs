@@ -15,7 +15,7 @@ public sealed class ReusedAddressSpec(ITestOutputHelper output)
     public Task A_lost_node_is_offline_and_can_be_decommissioned_while_a_new_node_has_its_address() => RunAsync(async cluster =>
     {
         using var admin = cluster[1].Admin();
-        await admin.MovePartitionsAsync([Orders], [new NodeId(1), new NodeId(2), new NodeId(3)]);
+        await admin.ReassignPartitionsAsync([Orders], [new NodeId(1), new NodeId(2), new NodeId(3)]);
         await cluster.Kill9Async(3);
         cluster[4].SwapAddressWith(cluster[3]);
 

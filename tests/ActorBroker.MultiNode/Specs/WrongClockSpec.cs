@@ -31,7 +31,7 @@ public sealed class WrongClockSpec(ITestOutputHelper output)
         await Task.WhenAll(Enumerable.Range(0, Count).Select(number => producer.SendAsync(new(Orders.Topic, null, $"{number}"))));
         await cluster.AwaitImagesAsync(image => image.Topic(Orders.Topic)?.IsStable == true, "all know its leader");
         var leader = (await cluster[1].ImageAsync()).Topic(Orders.Topic)!.Partitions[0].Leader;
-        await client.Admin.MovePartitionsAsync([Expired], [new NodeId(leader)]);
+        await client.Admin.ReassignPartitionsAsync([Expired], [new NodeId(leader)]);
         await cluster.AwaitImagesAsync(
             image => image.Topic(Expired.Topic)!.Partitions[0] is { Replicas: [_], IsMoving: false }, "that node has the only replica");
 
@@ -62,7 +62,7 @@ public sealed class WrongClockSpec(ITestOutputHelper output)
             cluster.AwaitAllAsync(async _ => await StartAsync(name) == start, $"{name} starts at {start}");
 
         Task AwaitProblemAsync(string? text) => cluster.AwaitAllAsync(
-            async node => (await client.Admin.DescribeFiguresAsync(new NodeId(node.Id)))!.ClockProblem is var problem
+            async node => (await client.Admin.DescribeMetricsAsync(new NodeId(node.Id)))!.ClockProblem is var problem
                 && (node.Id == leader && text is not null ? problem?.StartsWith(text, StringComparison.Ordinal) == true : problem is null),
             $"only node {leader} may report its clock: {text}");
     }, Config, hasSteppedClocks: true);

@@ -68,7 +68,7 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
         await Client.Admin.AlterGroupOffsetsAsync(round, new Dictionary<TopicPartition, Offset> { [Tiered] = new(_rounds.Count) });
         if (WritesAcls)
         {
-            await Client.Admin.AddAccessAsync([new(ResourceKind.Topic, round, false, "User:shop", "*", AccessOperation.Write, true)]);
+            await Client.Admin.CreateAclsAsync([new(ResourceKind.Topic, round, false, "User:shop", "*", AccessOperation.Write, true)]);
         }
 
         await cluster.AwaitAllAsync(async node => node != registry || await TryRegisterAsync(node, round), "the schema is registered");
@@ -99,7 +99,7 @@ internal sealed class FeatureLoad(Cluster cluster) : IAsyncDisposable
     {
         await CommitAsync();
         await Task.WhenAll(((string[])["transfers", "delayed", "lines", "compacted", Tiered.Topic]).Select(AwaitRoundsAsync));
-        var acls = await Client.Admin.ListAccessAsync();
+        var acls = await Client.Admin.ListAclsAsync();
         Assert.Equal(WritesAcls ? _rounds : [], acls.Select(rule => rule.Name).Order(StringComparer.Ordinal));
         Assert.Equal(_rounds, await _http.GetFromJsonAsync<string[]>($"http://127.0.0.1:{cluster[1].SparePort}/subjects"));
         foreach (var (index, round) in _rounds.Index())

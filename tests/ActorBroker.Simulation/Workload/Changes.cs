@@ -47,7 +47,7 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
         world.Random.Shuffle(nodes);
         var replicas = world.Random.Next(2, Math.Min(nodeCount, 3) + 1);
         var partition = new TopicPartition(topic.Name, world.Random.Next(topic.Partitions.Length));
-        return client.Admin.MovePartitionsAsync([partition], nodes[..replicas]);
+        return client.Admin.ReassignPartitionsAsync([partition], nodes[..replicas]);
     }
 
     /// <summary>Drains a node, or cancels its drain.</summary>

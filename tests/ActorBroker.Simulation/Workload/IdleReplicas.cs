@@ -171,7 +171,7 @@ internal sealed class IdleReplicas(int seed, int nodeCount, Trace trace) : Clust
             World.Random.Shuffle(replicas);
             try
             {
-                await Client.Admin.MovePartitionsAsync(
+                await Client.Admin.ReassignPartitionsAsync(
                     [All[World.Random.Next(All.Length)]], replicas[..World.Random.Next(_isFlushed ? 1 : 2, 4)], PauseMax);
             }
             catch (BrokerException refused)

@@ -256,7 +256,7 @@ internal sealed class KeyVersions(int seed, int nodeCount, Trace trace) : Cluste
         {
             var nodes = Nodes.Select(node => node.Id).ToArray();
             World.Random.Shuffle(nodes);
-            await Client.Admin.MovePartitionsAsync([partition], nodes[..World.Random.Next(2, Replicas + 1)]);
+            await Client.Admin.ReassignPartitionsAsync([partition], nodes[..World.Random.Next(2, Replicas + 1)]);
         }
         else if (partition.Topic == Expiring)
         {

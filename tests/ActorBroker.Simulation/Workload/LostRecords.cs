@@ -162,7 +162,7 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
         await ExpectAsync("the topic is known", () => Image.Partition(name) is not null);
         if (mayMove && Image.Partition(name)!.Replicas.Contains(Nodes[^1].Id))
         {
-            await Client.Admin.MovePartitionsAsync([name], [.. Nodes[..replicas].Select(node => node.Id)]);
+            await Client.Admin.ReassignPartitionsAsync([name], [.. Nodes[..replicas].Select(node => node.Id)]);
             await World.Pause(TimeSpan.FromSeconds(5));
             await ExpectAsync("the partition is reassigned", IsStable);
         }

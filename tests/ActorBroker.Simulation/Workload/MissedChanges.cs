@@ -67,7 +67,7 @@ internal sealed class MissedChanges(int seed, int nodeCount, Trace trace)
 
         async Task MoveAsync(params NodeId[] to)
         {
-            await Client.Admin.MovePartitionsAsync([new(Topic, 0), new(Topic, 1)], to);
+            await Client.Admin.ReassignPartitionsAsync([new(Topic, 0), new(Topic, 1)], to);
 
             await ExpectAsync($"the partitions are on nodes {string.Join(", ", to)}", () =>
                 Image.Topic(Topic)?.Partitions.All(each => !each.IsReassigning && each.Replicas.ToHashSet().SetEquals(to)) == true);

@@ -180,7 +180,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
             try
             {
                 await (mayReassign && world.Random.Next(2) == 0
-                    ? client.Admin.MovePartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
+                    ? client.Admin.ReassignPartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
                     : IsCompacted ? Task.CompletedTask
                     : client.Admin.DeleteRecordsAsync(new TopicPartition(Topic, 0), _read));
             }

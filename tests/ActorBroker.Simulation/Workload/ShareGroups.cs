@@ -120,7 +120,7 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
             World.Random.Shuffle(ids);
             try
             {
-                await Client.Admin.MovePartitionsAsync([new TopicPartition(Name, 0)], ids[..3]);
+                await Client.Admin.ReassignPartitionsAsync([new TopicPartition(Name, 0)], ids[..3]);
             }
             catch (BrokerException refused)
             {

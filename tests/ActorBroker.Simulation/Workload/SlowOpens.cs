@@ -87,7 +87,7 @@ internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
         {
             var replicas = Nodes.Select(node => node.Id).ToArray();
             World.Random.Shuffle(replicas);
-            await Client.Admin.MovePartitionsAsync([new TopicPartition(Topic, partition)], replicas[..World.Random.Next(1, 4)]);
+            await Client.Admin.ReassignPartitionsAsync([new TopicPartition(Topic, partition)], replicas[..World.Random.Next(1, 4)]);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class UnevenDisks(int seed, int nodeCount, Trace trace)
         await World.Pause(TimeSpan.FromSeconds(1));
         var full = AnyNode.Id;
         var manual = Partitions.First(partition => partition.Replicas.Contains(full));
-        await Client.Admin.MovePartitionsAsync([new TopicPartition(Topic, manual.Number)], manual.Replicas);
+        await Client.Admin.ReassignPartitionsAsync([new TopicPartition(Topic, manual.Number)], manual.Replicas);
         var sizes = await WriteAsync(full);
         var before = Imbalance(DiskUse());
 

@@ -149,14 +149,11 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
     }
 
     [Fact]
-    public void Released_programs_find_the_stages_in_the_assembly_of_topologies()
+    public void The_stages_need_neither_topologies_nor_RocksDB()
     {
         var stages = typeof(BrokerStreams).Assembly;
 
-        Assert.Equal(Names(stages.GetExportedTypes()), Names(typeof(Topology).Assembly.GetForwardedTypes()));
         Assert.DoesNotContain(stages.GetReferencedAssemblies(), name => name.Name is "ActorBroker.Streams" or "RocksDbSharp");
-
-        static IEnumerable<string> Names(Type[] types) => types.Select(type => type.Name).Order(StringComparer.Ordinal);
     }
 
     private static ConsumerOptions<string, string> Group(string id) => new() { GroupId = id };

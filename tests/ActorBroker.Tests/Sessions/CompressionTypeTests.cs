@@ -77,9 +77,9 @@ public sealed class CompressionTypeTests
 
         using var shop = ActorSystem.Create("shop", Akka.Configuration.ConfigurationFactory.ParseString("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
-            """).WithFallback(BrokerDoor.Config));
+            """).WithFallback(BrokerGateway.Config));
 
-        await shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path)
+        await shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path)
             .Ask<Produced>(new Produce("t", "k", Values[0]), TimeSpan.FromSeconds(30));
 
         Assert.Equal(CompressionCodec.Zstd, await CodecAsync(client, 0));

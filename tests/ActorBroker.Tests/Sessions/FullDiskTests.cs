@@ -55,7 +55,7 @@ public sealed class FullDiskTests
         await using var node = await StartAsync(folder);
         await Eventually.TrueAsync(() => node.Health().Disk is not null);
 
-        var failed = await node.System.ActorSelection(node.AkkaAddress + BrokerDoor.Path)
+        var failed = await node.System.ActorSelection(node.AkkaAddress + BrokerGateway.Path)
             .Ask<ProduceFailed>(new Produce("t", "k", "v"), TimeSpan.FromSeconds(30));
 
         Assert.True(failed.IsRetriable);

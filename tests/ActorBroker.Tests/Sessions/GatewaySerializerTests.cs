@@ -24,7 +24,7 @@ public sealed class GatewaySerializerTests
             (1, 2L, 3L, 4L, "v"),
             (records.Partition, records.Next, records.End, records.Correlation, Assert.Single(records.Items).ValueText));
         Assert.All(
-            new IDoorMessage[]
+            new IGatewayMessage[]
             {
                 new Produced("t", 1, 2, 3), new ProduceFailed("t", "why", true, 3), new ReadFailed("t", 1, "why", false, 3),
                 new Read("t", 1, Read.Earliest, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 },
@@ -40,7 +40,7 @@ public sealed class GatewaySerializerTests
     [InlineData("R1", "010000007401000000020000000000000005000000701700000700000000000000")]
     public void Wire_format_is_unchanged(string manifest, string hex)
     {
-        IDoorMessage message = manifest == "D1"
+        IGatewayMessage message = manifest == "D1"
             ? new Produced("t", 1, 2, 3)
             : new Read("t", 1, 2, 5) { WaitMax = TimeSpan.FromSeconds(6), Correlation = 7 };
         Assert.Equal((manifest, hex), (_serializer.Manifest(message), Convert.ToHexStringLower(_serializer.ToBinary(message))));
@@ -57,7 +57,7 @@ public sealed class GatewaySerializerTests
         Assert.Throws<SerializationException>(() => _serializer.FromBinary(Convert.FromHexString(hex), manifest));
 
     private T RoundTrip<T>(T message)
-        where T : IDoorMessage => (T)_serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message));
+        where T : IGatewayMessage => (T)_serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message));
 
     private static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } there ? System.Text.Encoding.UTF8.GetString(there.Span) : null;
 }

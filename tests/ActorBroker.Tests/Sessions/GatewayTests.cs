@@ -12,7 +12,7 @@ public sealed class GatewayTests : IDisposable
 
     private readonly ActorSystem _shop = ActorSystem.Create("shop", ConfigurationFactory.ParseString("""
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
-        """).WithFallback(BrokerDoor.Config));
+        """).WithFallback(BrokerGateway.Config));
 
     public void Dispose() => Assert.True(_shop.Terminate().Wait(TimeLimit));
 
@@ -101,7 +101,7 @@ public sealed class GatewayTests : IDisposable
         await using var kafka = await KafkaClient.ConnectAsync(node);
         await kafka.CreateTopicAsync("t", partitions: 4);
         using var inbox = Inbox.Create(_shop);
-        var gateway = _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path);
+        var gateway = _shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path);
         var target = await gateway.ResolveOne(TimeLimit);
         for (var i = 0; i < Count; i++)
         {
@@ -123,7 +123,7 @@ public sealed class GatewayTests : IDisposable
         const int Count = 900;
         await using var node = await BrokerNode.StartAsync();
         using var inbox = Inbox.Create(_shop);
-        var target = await _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).ResolveOne(TimeLimit);
+        var target = await _shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path).ResolveOne(TimeLimit);
         for (var i = 0; i < Count; i++)
         {
             inbox.Send(target, new Produce("new", "key", $"{i}", i));
@@ -204,9 +204,9 @@ public sealed class GatewayTests : IDisposable
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.door.enabled=off"] });
         await Assert.ThrowsAsync<ActorNotFoundException>(
-            () => _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).ResolveOne(TimeSpan.FromSeconds(5)));
+            () => _shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path).ResolveOne(TimeSpan.FromSeconds(5)));
     }
 
-    private async Task<T> AskAsync<T>(BrokerNode node, IDoorMessage message) =>
-        Assert.IsType<T>(await _shop.ActorSelection(node.AkkaAddress + BrokerDoor.Path).Ask<object>(message, TimeLimit));
+    private async Task<T> AskAsync<T>(BrokerNode node, IGatewayMessage message) =>
+        Assert.IsType<T>(await _shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path).Ask<object>(message, TimeLimit));
 }

@@ -85,7 +85,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         var entry = $"trash/{(await user.GetAsync("trash"))["items"]![0]!["id"]}";
 
         Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("POST", $"{entry}/restore", new { topic = "mine" })).Status);
-        await cluster.Admin.AddAccessAsync([Rule("restorer", "Read Topic salaries")]);
+        await cluster.Admin.CreateAclsAsync([Rule("restorer", "Read Topic salaries")]);
         Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("POST", $"{entry}/restore", new { topic = "theirs" })).Status);
         Assert.Equal(HttpStatusCode.Forbidden, (await user.TryAsync("DELETE", entry)).Status);
         await user.SendAsync("POST", $"{entry}/restore", new { topic = "mine" });
@@ -120,12 +120,12 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
 
             async Task ExpectAsync(bool isServed, AccessRule[] rules)
             {
-                if (rules.Length > 0) await cluster.Admin.AddAccessAsync(rules);
+                if (rules.Length > 0) await cluster.Admin.CreateAclsAsync(rules);
                 var (status, text) = await walker.TryAsync(routes[name].Method, path, body);
                 Assert.True(
                     isServed ? (int)status < 300 : status == HttpStatusCode.Forbidden,
                     $"{name} with [{string.Join("; ", rules.AsEnumerable())}]: {status} {text}");
-                if (rules.Length > 0) await cluster.Admin.RemoveAccessAsync(rules);
+                if (rules.Length > 0) await cluster.Admin.DeleteAclsAsync(rules);
             }
         }
 
@@ -169,7 +169,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         var cluster = await fixture.SecuredAsync();
         foreach (var topic in new[] { "payer.retry", "payer.dead-letters" }) await cluster.CreateAsync(topic);
         using var writer = await UserAsync(cluster, "writer", "Write Topic *");
-        await cluster.Admin.AddAccessAsync([Rule("writer", "Write Topic payer.dead-letters") with { IsAllowed = false }]);
+        await cluster.Admin.CreateAclsAsync([Rule("writer", "Write Topic payer.dead-letters") with { IsAllowed = false }]);
 
         foreach (var topic in new[] { "__audit", "__schemas", "__connect.main.descriptions", "payer.retry" })
         {
@@ -254,7 +254,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
     internal static async Task<ConsoleClient> UserAsync(TestCluster cluster, string user, params string[] permissions)
     {
         await cluster.Admin.SetPasswordAsync(user, Password);
-        if (permissions.Length > 0) await cluster.Admin.AddAccessAsync([.. permissions.Select(permission => Rule(user, permission))]);
+        if (permissions.Length > 0) await cluster.Admin.CreateAclsAsync([.. permissions.Select(permission => Rule(user, permission))]);
         return new ConsoleClient(cluster.Address, user);
     }
 

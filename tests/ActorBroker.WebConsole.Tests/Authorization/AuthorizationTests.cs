@@ -78,7 +78,7 @@ public sealed class AuthorizationTests : IAsyncLifetime, IDisposable
         var topicId = _cluster.Nodes[0].Metadata.Current.Topic("t")!.Id;
         AccessCase[] cases = [.. KafkaCases.All(topicId), .. new HttpCases($"{trash["items"]![0]!["id"]}", $"{schema["guid"]}").All];
         var rules = cases.SelectMany(each => RulesOf(each.Access)).SelectMany(rule => PermissionsTests.WrongFor(rule).Append(rule));
-        await _cluster.Admin.AddAccessAsync([.. rules.Distinct().Select(rule => rule with { Principal = $"Group:{GroupOf(rule)}" })]);
+        await _cluster.Admin.CreateAclsAsync([.. rules.Distinct().Select(rule => rule with { Principal = $"Group:{GroupOf(rule)}" })]);
         return cases;
     }
 

@@ -28,7 +28,7 @@ public sealed class AdminPagesTests(ConsoleFixture fixture)
         await tab.SeeRowsAsync("ACLs", "allow Read");
         await tab.InspectAsync("acls");
         Assert.Contains(
-            new(ResourceKind.Topic, "fruit", true, "User:grocer", "*", AccessOperation.Read, true), await cluster.Admin.ListAccessAsync());
+            new(ResourceKind.Topic, "fruit", true, "User:grocer", "*", AccessOperation.Read, true), await cluster.Admin.ListAclsAsync());
         await tab.PressAsync("Delete: allow User:grocer Read on Topic fruit*");
         await tab.PressAsync("Delete");
         await tab.SeeAsync("No matching ACLs.");

@@ -165,7 +165,7 @@ public sealed partial class ClusterPagesTests(ConsoleFixture fixture)
     private static async Task ReassignAndDrainAsync(Tab tab, TestCluster cluster)
     {
         await cluster.CreateAsync("alone", replicas: 1);
-        await cluster.Admin.MovePartitionsAsync([new TopicPartition("alone", 0)], [new NodeId(2)]);
+        await cluster.Admin.ReassignPartitionsAsync([new TopicPartition("alone", 0)], [new NodeId(2)]);
         await tab.FollowAsync("Nodes");
         await tab.PressAsync("alone-0 on node 2: leader");
         await tab.Field("Node 2").UncheckAsync();

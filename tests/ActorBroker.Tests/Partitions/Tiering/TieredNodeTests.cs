@@ -26,7 +26,7 @@ public sealed class TieredNodeTests
             Assert.Equal((tiered, plain), (await OffsetAsync(client, "t", timestamp), await OffsetAsync(client, "plain", timestamp)));
         }
 
-        var gateway = node.System.ActorSelection(BrokerDoor.Path);
+        var gateway = node.System.ActorSelection(BrokerGateway.Path);
         var read = await gateway.Ask<Records>(new Read("t", 0, Read.Earliest), TimeSpan.FromSeconds(30));
         Assert.Equal(["a", "b"], read.Items.Select(record => record.ValueText));
     }
