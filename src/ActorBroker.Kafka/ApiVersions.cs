@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 namespace ActorBroker.Kafka;
 
 /// <summary>The supported versions of each API, and their header versions.</summary>
-public static class ApiVersions
+internal static class ApiVersions
 {
     /// <summary>The client APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by
     /// them: librdkafka up to 2.11 disables compression unless Produce starts at 0, and disables consumer groups unless FindCoordinator

@@ -1,7 +1,7 @@
 namespace ActorBroker.Kafka;
 
 /// <summary>Classifies error codes as clients do.</summary>
-public static class ErrorCodes
+internal static class ErrorCodes
 {
     /// <summary>Whether the same request may succeed when retried. This matches the Java client's retriable exceptions.</summary>
     public static bool IsRetriable(this ErrorCode error) => error

@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// <param name="LastOffset">Offset of its last record; <see cref="Offset.None"/> when refused.</param>
 /// <param name="Timestamp">The stored batch's max timestamp in ms since 1970: with log append time, the append time. −1 when
 /// refused.</param>
-public readonly record struct AppendResult(AppendVerdict Verdict, Offset BaseOffset, Offset LastOffset, long Timestamp)
+internal readonly record struct AppendResult(AppendVerdict Verdict, Offset BaseOffset, Offset LastOffset, long Timestamp)
 {
     internal static AppendResult Refused(AppendVerdict verdict)
     {

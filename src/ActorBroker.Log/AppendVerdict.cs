@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>The outcome of an append. Only the first value means that the batch was written.</summary>
-public enum AppendVerdict
+internal enum AppendVerdict
 {
     Appended,
 

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>A flush in progress. The log's owner begins and completes it; any thread may run it.</summary>
 /// <remarks>Holds the files it flushes open, so that the log may delete or close them meanwhile.</remarks>
-public sealed class FlushTicket
+internal sealed class FlushTicket
 {
     private readonly ILogFiles _files;
     private readonly string? _folder;
@@ -45,7 +45,7 @@ public sealed class FlushTicket
     /// <summary>The producer snapshot that it flushes, or <see cref="Offset.None"/>.</summary>
     internal Offset Snapshot { get; init; }
 
-    /// <summary>See <see cref="AbortedTransactions.Additions"/>.</summary>
+    /// <summary>See <see cref="AbortedIndex.Additions"/>.</summary>
     internal long Aborts { get; init; }
 
     /// <summary>What opening the log has left to its first flush, if anything. It is sealed.</summary>

@@ -2,7 +2,7 @@ namespace ActorBroker.Log;
 
 /// <summary>Data that was once durable is corrupt, as opposed to a torn tail. Nothing is truncated or skipped.</summary>
 /// <remarks>With a <see cref="Range"/>, a read has failed and the log stays usable. Otherwise it has to be reopened.</remarks>
-public sealed class LogCorruptException : LogIOException
+internal sealed class LogCorruptException : LogIOException
 {
     public LogCorruptException(string path, long position, string reason)
         : base(

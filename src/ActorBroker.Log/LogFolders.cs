@@ -3,7 +3,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>The folders of logs that are not open.</summary>
-public static class LogFolders
+internal static class LogFolders
 {
     /// <summary>Whether opening this log will report <see cref="RecoveryReport.HadFailedFlush"/>, which it does only once.</summary>
     public static bool HasFailedFlush(ILogFiles files, string folder)

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 /// order.</summary>
 /// <remarks>Owner: the partition's actor. Only <see cref="Committed"/> and <see cref="ForgetCommitted"/> are called from outside the
 /// log.</remarks>
-public sealed class LogOffsets
+internal sealed class LogOffsets
 {
     internal LogOffsets(Offset start, Offset flushed, Offset end)
     {

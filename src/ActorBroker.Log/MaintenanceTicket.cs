@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>A log's deferred checkpoints and deletions, and possibly a new log start. The log's owner begins and completes it; any thread
 /// may run it.</summary>
-public sealed class MaintenanceTicket
+internal sealed class MaintenanceTicket
 {
     private readonly DeferredWrites _deferred;
     private readonly LogCheckpoints _checkpoints;

@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// staged batches. The partition's actor owns the log, which is not thread-safe, except for running its tickets. After a failed
 /// change the instance refuses all work with <see cref="LogIOException"/>, except reading where <see cref="HasFailedToAppend"/>: dispose it
 /// and open the folder again, which recovers. What happens at opening is in README, "Recovery".</remarks>
-public sealed class PartitionLog : IDisposable
+internal sealed class PartitionLog : IDisposable
 {
     private readonly TimeProvider _clock;
     private readonly SegmentList _segments;

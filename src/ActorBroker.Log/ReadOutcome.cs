@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>Whether the log covers the offset that was asked for.</summary>
-public enum ReadOutcome
+internal enum ReadOutcome
 {
     Ok,
 

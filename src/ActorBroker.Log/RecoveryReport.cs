@@ -10,7 +10,7 @@ namespace ActorBroker.Log;
 /// <param name="SegmentsScanned">Segments whose batches were read, all or in part.</param>
 /// <param name="BytesScanned">Bytes of log whose CRC was checked.</param>
 /// <param name="RebuiltIndexes">The names of missing or corrupt side files that were rebuilt from the log.</param>
-public sealed record RecoveryReport(
+internal sealed record RecoveryReport(
     bool WasClean,
     long CutBytes,
     Offset End,

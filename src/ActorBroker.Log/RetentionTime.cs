@@ -2,7 +2,7 @@ namespace ActorBroker.Log;
 
 /// <summary>A <see cref="TimeProvider"/> that distinguishes the time for new timestamps from the time by which data may be
 /// deleted.</summary>
-public interface IRetentionClock
+internal interface IRetentionClock
 {
     /// <summary>Reads both times at once. Any thread; allocates nothing.</summary>
     RetentionTime GetRetentionTime();
@@ -14,7 +14,7 @@ public interface IRetentionClock
 /// with it.</param>
 /// <param name="FileTimeMinMs">A lower bound for file modification times. The machine's clock was behind until then, so a file with an
 /// earlier time may have been written this late.</param>
-public readonly record struct RetentionTime(long NowMs, long DeletionMs, long FileTimeMinMs)
+internal readonly record struct RetentionTime(long NowMs, long DeletionMs, long FileTimeMinMs)
 {
     /// <summary>A timestamp that is further ahead is wrong. It is the default of <c>message.timestamp.after.max.ms</c>.</summary>
     public const long AheadMaxMs = TimeSpan.MillisecondsPerHour;

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 /// <param name="Offset">The record's offset.</param>
 /// <param name="Timestamp">The record's timestamp, in ms since 1970.</param>
 /// <param name="Epoch">Leader epoch of its batch.</param>
-public readonly record struct TimestampHit(Offset Offset, long Timestamp, LeaderEpoch Epoch)
+internal readonly record struct TimestampHit(Offset Offset, long Timestamp, LeaderEpoch Epoch)
 {
     /// <summary>Set if the batch's records cannot be decoded. The hit is then the first candidate offset and the header's max
     /// timestamp.</summary>
@@ -18,4 +18,4 @@ public readonly record struct TimestampHit(Offset Offset, long Timestamp, Leader
 
 /// <summary>A batch that is stored as its producer wrote it but whose records cannot be decoded.</summary>
 /// <param name="ProducerId">−1: its producer had none.</param>
-public readonly record struct UnreadableBatch(Offset BaseOffset, long ProducerId, BatchError Error);
+internal readonly record struct UnreadableBatch(Offset BaseOffset, long ProducerId, BatchError Error);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Persistence;
 
 /// <summary>The headers of the records in the events topic. Their values are UTF-8 text.</summary>
-public static class EventHeaders
+internal static class EventHeaders
 {
     /// <summary>The event's sequence number, which is also the version of the record's key.</summary>
     public const string SequenceNr = "akka-sequence-nr";

@@ -4,7 +4,7 @@ namespace ActorBroker.Raft;
 
 /// <summary>A no-op or a membership change that has a Raft index but takes no offset.</summary>
 /// <param name="Offset">The offset of the next record.</param>
-public readonly record struct ControlEntry(long Offset, int Epoch);
+internal readonly record struct ControlEntry(long Offset, int Epoch);
 
 /// <summary>
 /// The part of a Raft log that is stored in the <see cref="HardState"/>. A record's index is its offset plus the number of these entries
@@ -13,7 +13,7 @@ public readonly record struct ControlEntry(long Offset, int Epoch);
 /// <param name="StartOffset">The entries before this offset were dropped when the log start passed them.</param>
 /// <param name="Dropped">The number of dropped entries.</param>
 /// <param name="Entries">The remaining entries, in log order.</param>
-public sealed record ControlEntries(long StartOffset, long Dropped, ImmutableArray<ControlEntry> Entries)
+internal sealed record ControlEntries(long StartOffset, long Dropped, ImmutableArray<ControlEntry> Entries)
 {
     /// <summary>No control entries: every index equals its offset.</summary>
     public static ControlEntries None { get; } = new(0, 0, []);

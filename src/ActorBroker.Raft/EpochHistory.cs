@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace ActorBroker.Raft;
 
 /// <summary>The offset of an epoch's first record in a log.</summary>
-public readonly record struct EpochStart(int Epoch, long StartOffset);
+internal readonly record struct EpochStart(int Epoch, long StartOffset);
 
 /// <summary>The exclusive end offset of an epoch's records.</summary>
-public readonly record struct EpochEnd(int Epoch, long EndOffset);
+internal readonly record struct EpochEnd(int Epoch, long EndOffset);
 
 /// <summary>Maps the ranges of a log to the epochs (Raft's terms) that wrote them. Two logs that both have records of an epoch are
 /// identical up to the earlier of that epoch's two ends, so their histories show where they diverge.</summary>
 /// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Epochs and offsets both increase strictly from entry to entry. The
 /// first entry may start before the log does, because the epoch of the record just before the log start is always known.</remarks>
-public sealed class EpochHistory
+internal sealed class EpochHistory
 {
     /// <summary>The epoch of a record that does not exist or is unknown.</summary>
     public const int None = -1;

@@ -3,10 +3,10 @@ namespace ActorBroker.Raft;
 /// <summary>The leader's view of a follower, for operators and replica placement.</summary>
 /// <param name="DurableEnd">The follower's log is durable and matches the leader's below this offset.</param>
 /// <param name="SilentTicks">Ticks since the follower's last message.</param>
-public readonly record struct FollowerStatus(ReplicaId Id, ProgressState State, long DurableEnd, long SilentTicks);
+internal readonly record struct FollowerStatus(ReplicaId Id, ProgressState State, long DurableEnd, long SilentTicks);
 
 /// <summary>The leader's replication mode for a follower.</summary>
-public enum ProgressState
+internal enum ProgressState
 {
     /// <summary>The leader searches for the point where the logs match, with one empty append at a time.</summary>
     Probe,

@@ -9,7 +9,7 @@ namespace ActorBroker.Raft;
 /// <param name="Memberships">In ascending order of index. The last one whose entry is in the log is in effect.</param>
 /// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
 /// <param name="Power">Tracks possible data loss from power failures.</param>
-public sealed record HardState(
+internal sealed record HardState(
     int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null,
     PowerLoss Power = default)
 {
@@ -71,7 +71,7 @@ public sealed record HardState(
 
 /// <summary>The index at which a log is reset. All earlier entries are committed, and are either in a snapshot or deleted.</summary>
 /// <param name="Membership">The membership in effect at the record before <paramref name="StartOffset"/>.</param>
-public sealed record StartOverPoint(long StartOffset, MembershipAt Membership)
+internal sealed record StartOverPoint(long StartOffset, MembershipAt Membership)
 {
     /// <summary>The number of entries before that index that take no offset.</summary>
     public long ControlsBefore { get; init; }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>The outcome of a proposal.</summary>
-public enum ProposeOutcome
+internal enum ProposeOutcome
 {
     Accepted,
     NotLeader,
@@ -13,7 +13,7 @@ public enum ProposeOutcome
 /// <summary>The result of a proposal.</summary>
 /// <param name="BaseOffset">The offset of its first record. The proposal is committed once a <see cref="CommitMoved"/> in this epoch passes
 /// its last record.</param>
-public readonly record struct ProposeResult(ProposeOutcome Outcome, long BaseOffset, int Epoch);
+internal readonly record struct ProposeResult(ProposeOutcome Outcome, long BaseOffset, int Epoch);
 
 /// <summary>The leader role, from election to stepping down: proposals, the commit rule, membership changes and the lease.</summary>
 /// <remarks>Source: Raft §5.4.2, §6.4 and dissertation §4.1, §6.2 (check-quorum).</remarks>

@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>The result of a leadership transfer request.</summary>
-public enum TransferOutcome
+internal enum TransferOutcome
 {
     /// <summary>Proposals are rejected until the target leads or <see cref="TransferAborted"/> is emitted.</summary>
     Accepted,

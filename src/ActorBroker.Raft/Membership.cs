@@ -4,7 +4,7 @@ namespace ActorBroker.Raft;
 
 /// <summary>A group's members (the configuration, in the paper). Voters form majorities; learners only replicate. The lists are sorted and
 /// disjoint, with at least one voter.</summary>
-public sealed record Membership
+internal sealed record Membership
 {
     public Membership(IEnumerable<ReplicaId> voters, IEnumerable<ReplicaId>? learners = null)
     {
@@ -65,16 +65,16 @@ public sealed record Membership
 /// <summary>A membership and the log entry that contains it.</summary>
 /// <param name="Offset">The entry's index; −1 for the initial membership.</param>
 /// <param name="Epoch">The entry's epoch. Index and epoch together identify an entry.</param>
-public sealed record MembershipAt(long Offset, int Epoch, Membership Membership)
+internal sealed record MembershipAt(long Offset, int Epoch, Membership Membership)
 {
     /// <summary>The membership that a group is created with; the same for each of its first replicas.</summary>
     public static MembershipAt Initial(Membership membership) => new(-1, EpochHistory.None, membership);
 }
 
 /// <summary>A single-server membership change. At most one voter changes, so the old and new majorities always overlap.</summary>
-public readonly record struct MembershipChange(ChangeKind Kind, ReplicaId Replica);
+internal readonly record struct MembershipChange(ChangeKind Kind, ReplicaId Replica);
 
-public enum ChangeKind
+internal enum ChangeKind
 {
     /// <summary>Adds a non-voting replica.</summary>
     AddLearner,
@@ -90,7 +90,7 @@ public enum ChangeKind
 }
 
 /// <summary>The outcome of a requested membership change.</summary>
-public enum ChangeOutcome
+internal enum ChangeOutcome
 {
     /// <summary>The entry is appended, and its membership is in effect on the leader. The change is complete once the entry is
     /// committed.</summary>

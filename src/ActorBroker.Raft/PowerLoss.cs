@@ -7,4 +7,4 @@ namespace ActorBroker.Raft;
 /// counts only if all voters grant theirs.</param>
 /// <param name="Epoch">The latest epoch whose leader was elected after a majority of voters lost power, so that committed records may be
 /// permanently lost; 0 if that never happened. Earlier commits hold only for the records that this leader has.</param>
-public readonly record struct PowerLoss(int Cuts, bool MayLackTail, int Epoch);
+internal readonly record struct PowerLoss(int Cuts, bool MayLackTail, int Epoch);

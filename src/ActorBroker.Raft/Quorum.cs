@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>Majority arithmetic.</summary>
-public static class Quorum
+internal static class Quorum
 {
     /// <summary>The size of a majority of the given number of voters.</summary>
     public static int Of(int voters)

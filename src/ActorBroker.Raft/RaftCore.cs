@@ -9,7 +9,7 @@ namespace ActorBroker.Raft;
 /// before the next effect starts. The reports (<see cref="Durable"/>, <see cref="EntriesRead"/>, <see cref="StartedOver"/>,
 /// <see cref="StartOverFailed"/>, <see cref="LogStartMoved"/>) may be made at any time, even while effects are being executed.
 /// </remarks>
-public sealed class RaftCore
+internal sealed class RaftCore
 {
     private readonly RaftState _state;
     private readonly Election _election;

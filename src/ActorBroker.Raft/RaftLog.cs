@@ -8,7 +8,7 @@ namespace ActorBroker.Raft;
 /// <param name="Epochs">Covers every record from <paramref name="Start"/> on, and the preceding record, if any.</param>
 /// <param name="MayLackTail">The machine lost power without a clean shutdown of this log, so records that were reported as durable may be
 /// lost. Set it at every start until a <see cref="PersistHardState"/> has completed.</param>
-public sealed record LogState(long Start, long End, ImmutableArray<EpochStart> Epochs, bool MayLackTail = false)
+internal sealed record LogState(long Start, long End, ImmutableArray<EpochStart> Epochs, bool MayLackTail = false)
 {
     public static LogState Empty { get; } = new(0, 0, []);
 }

@@ -5,7 +5,7 @@ namespace ActorBroker.Raft;
 /// <summary>A message between replicas. It may be lost, duplicated, delayed or reordered, but must not be altered.</summary>
 /// <remarks>Log positions in messages are Raft indexes. They equal offsets only in a log without <see cref="ControlEntries"/>.</remarks>
 /// <param name="Epoch">The sender's current epoch (term, in the paper).</param>
-public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
+internal abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
 /// <summary>RequestVote in the paper: a candidate requests a vote or a pre-vote. The reply is a <see cref="VoteResponse"/>, which denies
 /// the vote while the receiver is in contact with its leader.</summary>
@@ -13,7 +13,7 @@ public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 /// <param name="LastEpoch">The epoch of the candidate's last entry.</param>
 /// <param name="EndOffset">The candidate's log end.</param>
 /// <param name="IsTransfer">The election is part of a leadership transfer, so a live leader is no reason to refuse the vote.</param>
-public sealed record VoteRequest(
+internal sealed record VoteRequest(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, int LastEpoch, long EndOffset, bool IsPreVote, bool IsTransfer)
     : RaftMessage(From, To, Epoch);
 
@@ -21,7 +21,7 @@ public sealed record VoteRequest(
 /// <param name="MayLackTail">The voter lost power and may have had a more up-to-date log, so its vote counts only if all voters grant
 /// theirs.</param>
 /// <param name="LossEpoch">The sender's <see cref="PowerLoss.Epoch"/>.</param>
-public sealed record VoteResponse(
+internal sealed record VoteResponse(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, bool IsPreVote, bool IsGranted, bool MayLackTail = false, int LossEpoch = 0)
     : RaftMessage(From, To, Epoch);
 
@@ -41,7 +41,7 @@ public sealed record VoteResponse(
 /// </param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
 /// <param name="IsLast">This may be the final heartbeat, because the group is quiescing.</param>
-public sealed record AppendRequest(
+internal sealed record AppendRequest(
     ReplicaId From, ReplicaId To, int Epoch, long FromOffset, int PrevEpoch, long EndOffset, int EntriesEpoch,
     ImmutableArray<MembershipAt> Memberships, long Commit, long LogStart, long SentAt, int RegainedAfter = 0, int LossEpoch = 0,
     bool IsLast = false)
@@ -73,7 +73,7 @@ public sealed record AppendRequest(
 /// <param name="StartOffset">The leader's log start, where the new log begins. All earlier entries are committed.</param>
 /// <param name="Epochs">The known epoch history before <paramref name="StartOffset"/>. It covers at least the last entry.</param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
-public sealed record InstallRequest(
+internal sealed record InstallRequest(
     ReplicaId From, ReplicaId To, int Epoch, long StartOffset, ImmutableArray<EpochStart> Epochs, MembershipAt Membership, long SentAt,
     int LossEpoch = 0)
     : RaftMessage(From, To, Epoch)
@@ -90,13 +90,13 @@ public sealed record InstallRequest(
 /// <param name="SentAt">The tick of the latest request received in this epoch; −1 in response to a request from a stale epoch.</param>
 /// <param name="PowerCuts">The sender's <see cref="PowerLoss.Cuts"/>. A response from before its latest power loss is invalid.</param>
 /// <param name="IsQuiet">The sender is quiesced and expects no more heartbeats.</param>
-public sealed record AppendResponse(
+internal sealed record AppendResponse(
     ReplicaId From, ReplicaId To, int Epoch, AppendOutcome Outcome, long RequestOffset, long EndOffset, int HintEpoch, long SentAt,
     int PowerCuts = 0,
     bool IsQuiet = false)
     : RaftMessage(From, To, Epoch);
 
-public enum AppendOutcome
+internal enum AppendOutcome
 {
     /// <summary>The logs match up to the request's offset.</summary>
     Matched,
@@ -113,4 +113,4 @@ public enum AppendOutcome
 
 /// <summary>Leadership transfer: the receiver must start an election immediately.</summary>
 /// <param name="Commit">The receiver's whole log is committed, and this is its end.</param>
-public sealed record TimeoutNow(ReplicaId From, ReplicaId To, int Epoch, long Commit) : RaftMessage(From, To, Epoch);
+internal sealed record TimeoutNow(ReplicaId From, ReplicaId To, int Epoch, long Commit) : RaftMessage(From, To, Epoch);

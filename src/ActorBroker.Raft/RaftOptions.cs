@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>A replica's timeouts, in ticks, and its limits. A tick must have the same length on all replicas of a group.</summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     /// <summary>
     /// The minimum election timeout. A leader without contact with a majority for this long steps down. A replica in contact with its

@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>A replica's current role. README.md has a diagram under "Roles".</summary>
-public enum RaftRole
+internal enum RaftRole
 {
     /// <summary>Follows a leader, and is not a voter in the latest membership that it knows.</summary>
     Learner,

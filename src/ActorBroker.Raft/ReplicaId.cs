@@ -6,7 +6,7 @@ namespace ActorBroker.Raft;
 /// Increases when the node restarts with an empty disk. Its earlier votes and records are lost, so it is a new replica: it joins as a
 /// learner, and the old one is removed.
 /// </param>
-public readonly record struct ReplicaId(int Node, int Incarnation = 0) : IComparable<ReplicaId>
+internal readonly record struct ReplicaId(int Node, int Incarnation = 0) : IComparable<ReplicaId>
 {
     public static bool operator <(ReplicaId a, ReplicaId b) => a.CompareTo(b) < 0;
 

@@ -61,7 +61,7 @@ public sealed class BrokerNode : IAsyncDisposable
         Advertised = AddressesOf(listeners);
     }
 
-    public BrokerSettings Settings { get; }
+    internal BrokerSettings Settings { get; }
 
     public ActorSystem System { get; }
 

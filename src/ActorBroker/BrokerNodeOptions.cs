@@ -37,13 +37,13 @@ public sealed record BrokerNodeOptions
     public bool IsEmbedded { get; init; } = true;
 
     /// <summary>Called with the settings before startup. An exception aborts the start.</summary>
-    public Func<BrokerSettings, Task>? Prepare { get; init; }
+    internal Func<BrokerSettings, Task>? Prepare { get; init; }
 
     /// <summary>Reads the host program's settings. An invalid one aborts the start, like a node setting.</summary>
     internal Action<Akka.Configuration.Config>? ReadMore { get; init; }
 
     /// <summary>The disk; null: the real one.</summary>
-    public ILogFiles? Files { get; init; }
+    internal ILogFiles? Files { get; init; }
 
     /// <summary>Replaces the configured object store.</summary>
     internal Objects.IObjectStore? ObjectStore { get; init; }

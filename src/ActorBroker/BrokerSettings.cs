@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Gateway;
 using ActorBroker.Groups;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
@@ -10,7 +11,6 @@ using ActorBroker.Security;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Door;
 using ActorBroker.Sessions.Handlers.Configs;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Storage;
@@ -25,7 +25,7 @@ namespace ActorBroker;
 /// <remarks><c>Door</c> holds the settings of the gateway for Akka applications (<c>broker.gateway</c>). <c>HttpConsoleServesStrangers</c>
 /// is <c>broker.http.console-allow-remote</c>. The code reads the two settings by their aliases, <c>door</c> and
 /// <c>console-for-strangers</c>.</remarks>
-public sealed record BrokerSettings(
+internal sealed record BrokerSettings(
     NodeId NodeId,
     string DataDir,
     string? Rack,

@@ -16,7 +16,7 @@ namespace ActorBroker;
 /// <summary>Forces a new metadata quorum from one stopped node, after most voters are permanently lost.</summary>
 /// <remarks>Only the operator can know that the other nodes are gone. This class writes the events that a metadata leader would write: it
 /// removes the lost nodes, and lets partitions without a majority continue with their remaining replicas.</remarks>
-public sealed class ClusterRescue : IDisposable
+internal sealed class ClusterRescue : IDisposable
 {
     /// <summary>Exceeds the number of elections that this node can have missed.</summary>
     private const int EpochMargin = 1000;

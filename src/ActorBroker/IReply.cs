@@ -3,8 +3,7 @@ using ActorBroker.Messages;
 namespace ActorBroker;
 
 /// <summary>A reply that is correlated with its request by ID.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReply
+internal interface IReply
 {
     RequestId Id { get; }
 }

@@ -4,7 +4,6 @@ using ActorBroker.Limits;
 using ActorBroker.Log.Files;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;

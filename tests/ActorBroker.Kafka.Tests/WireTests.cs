@@ -122,7 +122,7 @@ public sealed class WireTests
     [InlineData("ffffffff7f", WireError.VarIntTooLong)]
     [InlineData("ffffffffff01", WireError.VarIntTooLong)]
     [InlineData("80", WireError.EndOfFrame)]
-    public void Overlong_or_truncated_varint_is_an_error(string hex, WireError expected)
+    internal void Overlong_or_truncated_varint_is_an_error(string hex, WireError expected)
     {
         var reader = new WireReader(Convert.FromHexString(hex));
         reader.ReadUnsignedVarInt();
@@ -133,7 +133,7 @@ public sealed class WireTests
     [InlineData("0201000100", WireError.TagsOutOfOrder)]    // tag 1, then tag 1 again
     [InlineData("010005", WireError.EndOfFrame)]            // a field longer than the rest
     [InlineData("ff01", WireError.CountExceedsFrame)]
-    public void Bad_tagged_fields_are_an_error(string hex, WireError expected)
+    internal void Bad_tagged_fields_are_an_error(string hex, WireError expected)
     {
         var reader = new WireReader(Convert.FromHexString(hex));
         reader.SkipTags();
@@ -156,7 +156,7 @@ public sealed class WireTests
     [InlineData("000000020102", FrameOutcome.Frame)]
     [InlineData("ffffffff", FrameOutcome.NegativeLength)]
     [InlineData("00000065", FrameOutcome.TooLarge)]
-    public void Frames_are_found_by_their_length(string hex, FrameOutcome expected) =>
+    internal void Frames_are_found_by_their_length(string hex, FrameOutcome expected) =>
         Assert.Equal(expected, FrameReader.Look(Convert.FromHexString(hex), 100, out _));
 
     [Fact]

@@ -9,17 +9,17 @@ public sealed class LogFixture
 {
     public static readonly string Folder = MemoryDisk.Native("/data/topic-0");
 
-    public static readonly LogSettings Small = new(
+    internal static readonly LogSettings Small = new(
         SegmentBytes: 4096, SegmentAge: TimeSpan.FromDays(7), IndexIntervalBytes: 256, BatchBytesMax: 4096,
         ProducerExpiry: TimeSpan.FromHours(1));
 
     public LogFixture() => Disk = new MemoryDisk { Clock = Clock };
 
-    public MemoryDisk Disk { get; set; }
+    internal MemoryDisk Disk { get; set; }
 
     public FakeTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000));
 
-    public LogSettings Settings { get; set; } = Small;
+    internal LogSettings Settings { get; set; } = Small;
 
     public static LeaderEpoch Epoch(int value) => new(value);
 
@@ -37,7 +37,7 @@ public sealed class LogFixture
 
     public static string SnapshotPath(long offset) => PathOf(SegmentFileName.Of(new Offset(offset), SegmentFileName.ProducerSnapshot));
 
-    public PartitionLog Open() => PartitionLog.Open(Disk, Folder, Settings, Clock);
+    internal PartitionLog Open() => PartitionLog.Open(Disk, Folder, Settings, Clock);
 
     /// <summary>A batch of records with these values, all of one time.</summary>
     public static byte[] Batch(long timestampMs, params string[] values)
@@ -72,7 +72,7 @@ public sealed class LogFixture
     }
 
     /// <summary>An open log with batches 0, 1, 2… of 100 bytes and one record each.</summary>
-    public PartitionLog Written(int count, bool flush = true)
+    internal PartitionLog Written(int count, bool flush = true)
     {
         var log = Open();
         for (var i = 0; i < count; i++) log.Append(Hundred(i), Epoch(1));
@@ -89,7 +89,7 @@ public sealed class LogFixture
     }
 
     /// <summary>Every record from an offset to the end, as text, by as many reads as it takes.</summary>
-    public static string[] ValuesFrom(PartitionLog log, Offset from, Offset? end = null, int bytesMax = 1 << 20)
+    internal static string[] ValuesFrom(PartitionLog log, Offset from, Offset? end = null, int bytesMax = 1 << 20)
     {
         var values = new List<string>();
         var stop = end ?? log.Offsets.End;

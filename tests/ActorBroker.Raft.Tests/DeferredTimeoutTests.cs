@@ -7,7 +7,7 @@ public sealed class DeferredTimeoutTests
     [Theory]
     [InlineData(RaftRole.Follower, RaftRole.PreCandidate)]
     [InlineData(RaftRole.Leader, RaftRole.Follower)]
-    public void A_replica_keeps_its_role_until_timeouts_apply_again(RaftRole role, RaftRole afterwards)
+    internal void A_replica_keeps_its_role_until_timeouts_apply_again(RaftRole role, RaftRole afterwards)
     {
         var options = new RaftOptions();
         var core = role == RaftRole.Leader ? Leader(options) : Core(Two, options: options);

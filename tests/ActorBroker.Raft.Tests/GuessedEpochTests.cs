@@ -10,7 +10,7 @@ public sealed class GuessedEpochTests
     [InlineData(4, 5, RaftRole.Follower)]
     [InlineData(0, 4, RaftRole.Stopped)]
     [InlineData(4, 4, RaftRole.Stopped)]
-    public void Only_an_entry_that_the_leader_has_can_conflict_with_a_committed_one(int prevEpoch, long leaderStart, RaftRole role)
+    internal void Only_an_entry_that_the_leader_has_can_conflict_with_a_committed_one(int prevEpoch, long leaderStart, RaftRole role)
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 3, CommitHint = 5 }, new LogState(0, 5, [new EpochStart(3, 0)]));
 
@@ -26,7 +26,7 @@ public sealed class GuessedEpochTests
     [InlineData(5, 4, false, RaftRole.Follower)]
     [InlineData(5, 4, true, RaftRole.Stopped)]
     [InlineData(5, 3, true, RaftRole.Follower)]
-    public void A_known_epoch_before_the_log_start_conflicts_like_any_other(long from, int prevEpoch, bool isKnown, RaftRole role)
+    internal void A_known_epoch_before_the_log_start_conflicts_like_any_other(long from, int prevEpoch, bool isKnown, RaftRole role)
     {
         var (state, log) = (HardState.New(Group) with { Epoch = 3, CommitHint = 5 }, new LogState(5, 5, [new EpochStart(3, 0)]));
         var core = new RaftCore(Two, new RaftOptions { KnowsEpochBeforeStart = isKnown }, state, log, new Random(1));

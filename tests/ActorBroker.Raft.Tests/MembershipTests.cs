@@ -13,7 +13,7 @@ public sealed class MembershipTests
     [InlineData(ChangeKind.Demote, 2, "1 +2,3")]
     [InlineData(ChangeKind.Remove, 1, "2 +3")]
     [InlineData(ChangeKind.Remove, 3, "1,2")]
-    public void A_change_moves_one_replica(ChangeKind kind, int replica, string expected)
+    internal void A_change_moves_one_replica(ChangeKind kind, int replica, string expected)
     {
         var changed = Group.With(new MembershipChange(kind, new ReplicaId(replica)), out var outcome);
 
@@ -28,7 +28,7 @@ public sealed class MembershipTests
     [InlineData(ChangeKind.Promote, 4, ChangeOutcome.UnknownReplica)]
     [InlineData(ChangeKind.Demote, 3, ChangeOutcome.UnknownReplica)]
     [InlineData(ChangeKind.Remove, 4, ChangeOutcome.UnknownReplica)]
-    public void Invalid_change_is_rejected(ChangeKind kind, int replica, ChangeOutcome expected)
+    internal void Invalid_change_is_rejected(ChangeKind kind, int replica, ChangeOutcome expected)
     {
         Assert.Null(Group.With(new MembershipChange(kind, new ReplicaId(replica)), out var outcome));
         Assert.Equal(expected, outcome);
@@ -37,7 +37,7 @@ public sealed class MembershipTests
     [Theory]
     [InlineData(ChangeKind.Demote)]
     [InlineData(ChangeKind.Remove)]
-    public void Last_voter_cannot_be_demoted_or_removed(ChangeKind kind)
+    internal void Last_voter_cannot_be_demoted_or_removed(ChangeKind kind)
     {
         Assert.Null(new Membership([One], [Two]).With(new MembershipChange(kind, One), out var outcome));
         Assert.Equal(ChangeOutcome.LastVoter, outcome);

@@ -5,7 +5,7 @@ public sealed class RaftOptionsTests
     [Fact]
     public void Defaults_are_valid() => new RaftOptions().Verify();
 
-    public static TheoryData<RaftOptions, string> InvalidOptions => new()
+    internal static TheoryData<RaftOptions, string> InvalidOptions => new()
     {
         { new RaftOptions { HeartbeatTicks = 0 }, "heartbeats" },
         { new RaftOptions { HeartbeatTicks = 5 }, "loss of a heartbeat" },
@@ -18,6 +18,6 @@ public sealed class RaftOptionsTests
 
     [Theory]
     [MemberData(nameof(InvalidOptions))]
-    public void Invalid_options_are_rejected_with_the_rule(RaftOptions options, string rule) =>
+    internal void Invalid_options_are_rejected_with_the_rule(RaftOptions options, string rule) =>
         Assert.Contains(rule, Assert.Throws<ArgumentException>(options.Verify).Message, StringComparison.Ordinal);
 }

@@ -9,7 +9,7 @@ public sealed class SplitVoteTests
     [InlineData(true, 1, 0, RaftRole.Candidate)]    // the rival has the lower id
     [InlineData(true, 3, 5, RaftRole.Candidate)]    // the rival has the longer log
     [InlineData(false, 3, 0, RaftRole.Candidate)]
-    public void Only_the_higher_ranked_candidate_retries_early(bool retries, int rival, long rivalEnd, RaftRole expected)
+    internal void Only_the_higher_ranked_candidate_retries_early(bool retries, int rival, long rivalEnd, RaftRole expected)
     {
         var options = new RaftOptions { RetriesSplitVotes = retries };
         var core = Core(Two, options: options);

@@ -29,7 +29,7 @@ public sealed record AdminOptions(params IReadOnlyCollection<string> ContactPoin
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>How brokers are reached; null: by TCP.</summary>
-    public IBrokerNetwork? Network { get; init; }
+    internal IBrokerNetwork? Network { get; init; }
 
     /// <summary>Shared with the owning <see cref="BrokerClient"/>; null for a standalone admin client.</summary>
     internal FirstContact? FirstContact { get; init; }

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>A port of a running node that another node cannot reach.</summary>
-public sealed class BrokenLinkMetrics
+internal sealed class BrokenLinkMetrics
 {
     /// <summary>The node that is out of reach.</summary>
     public NodeId Node { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
@@ -6,8 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>The request behind the lineage map. Applications should use <c>actorbroker lineage --json</c> or the management API.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientsAdmin
+internal static class ClientsAdmin
 {
     /// <summary>Returns the clients that a node has seen, as far as the caller's ACLs allow.</summary>
     /// <returns>Null if the broker does not support this ActorBroker extension.</returns>

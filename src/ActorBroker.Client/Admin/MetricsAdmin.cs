@@ -6,7 +6,7 @@ namespace ActorBroker.Client;
 
 /// <summary>Node metrics for <see cref="BrokerAdmin"/>. In the names of types and fields, "figures" are metrics, and "positions" are
 /// committed offsets.</summary>
-public static class MetricsAdmin
+internal static class MetricsAdmin
 {
     /// <summary>The start of the year 10000, which <see cref="DateTimeOffset"/> cannot hold.</summary>
     private const long TimeMaxMs = 253_402_300_800_000;

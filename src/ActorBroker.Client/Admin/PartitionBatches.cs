@@ -11,7 +11,7 @@ namespace ActorBroker.Client;
 /// <remarks>Not thread-safe. Calls follow leader changes and retry until their timeout, then throw <see cref="BrokerException"/>.</remarks>
 /// <param name="admin">Provides the connections. The caller disposes it.</param>
 /// <param name="partition">It need not have a leader yet.</param>
-public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition)
+internal sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition)
 {
     private NodeId _leader = NodeId.None;
     private bool _isProducerKnown;

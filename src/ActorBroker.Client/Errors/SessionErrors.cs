@@ -2,7 +2,7 @@
 namespace ActorBroker.Client;
 
 /// <summary>Classifies broker errors.</summary>
-public static class SessionErrors
+internal static class SessionErrors
 {
     /// <summary>Whether the same request may succeed later, possibly on another broker.</summary>
     /// <remarks>UnknownMember, IllegalGeneration and RebalanceInProgress are not retriable, but a consumer recovers from them by

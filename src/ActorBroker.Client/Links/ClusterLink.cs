@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Links;
 /// safe.</remarks>
 /// <param name="source">Not disposed here.</param>
 /// <param name="target">Not disposed here.</param>
-public sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOptions options)
+internal sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOptions options)
 {
     /// <summary>Begins the value of a status entry about something that could not be copied.</summary>
     public const string NotCopied = "not copied: ";

@@ -4,7 +4,7 @@ namespace ActorBroker.Client.Links;
 
 /// <summary>What a <see cref="ClusterLink"/> copies.</summary>
 /// <param name="name">Identifies the link in the settings of its topics: lowercase letters, digits and hyphens.</param>
-public sealed class LinkOptions(string name)
+internal sealed class LinkOptions(string name)
 {
     /// <summary>Topic names, in which <c>*</c> is a wildcard. Names that begin with <c>__</c> never match.</summary>
     public IReadOnlyList<string> Topics { get; init; } = ["*"];

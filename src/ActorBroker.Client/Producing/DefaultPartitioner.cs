@@ -5,7 +5,7 @@ namespace ActorBroker.Client;
 
 /// <summary>Partitions keys by murmur2, like the Java client. Records without a key stick to one partition until its batch is closed, then
 /// move to the next.</summary>
-public sealed class DefaultPartitioner : IPartitioner
+internal sealed class DefaultPartitioner : IPartitioner
 {
     private static int _instances;
     private readonly ConcurrentDictionary<string, StickyPartition> _sticky = new(StringComparer.Ordinal);

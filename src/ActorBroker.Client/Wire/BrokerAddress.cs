@@ -5,7 +5,7 @@ namespace ActorBroker.Client.Wire;
 
 /// <summary>Where a broker listens.</summary>
 /// <param name="Host">A name, or an address without brackets.</param>
-public sealed record BrokerAddress(string Host, int Port)
+internal sealed record BrokerAddress(string Host, int Port)
 {
     public const int DefaultPort = 9092;
 

@@ -5,11 +5,19 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Client dependencies supplied through the actor system's setup.</summary>
 /// <param name="network">The transport to brokers; null uses TCP.</param>
 /// <param name="clock">The clock for record timestamps and timeouts; null uses the system clock.</param>
-public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? clock = null) : Akka.Actor.Setup.Setup
+public sealed class ClientSetup : Akka.Actor.Setup.Setup
 {
-    public IBrokerNetwork Network { get; } = network ?? SocketNetwork.Instance;
+    public ClientSetup()
+        : this(network: null)
+    {
+    }
 
-    public TimeProvider Clock { get; } = clock ?? TimeProvider.System;
+    internal ClientSetup(IBrokerNetwork? network, TimeProvider? clock = null) =>
+        (Network, Clock) = (network ?? SocketNetwork.Instance, clock ?? TimeProvider.System);
+
+    internal IBrokerNetwork Network { get; }
+
+    internal TimeProvider Clock { get; }
 
     /// <summary>TLS and authentication settings; null uses the configuration (<c>actorbroker.client.security</c>).</summary>
     public ClientSecurity? Security { get; init; }

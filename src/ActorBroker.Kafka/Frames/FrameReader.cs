@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace ActorBroker.Kafka.Frames;
 
 /// <summary>The result of checking received bytes for a frame.</summary>
-public enum FrameOutcome
+internal enum FrameOutcome
 {
     Frame,
     Incomplete,
@@ -12,7 +12,7 @@ public enum FrameOutcome
 }
 
 /// <summary>Splits a byte stream into frames: a 4-byte big-endian length, followed by that many bytes.</summary>
-public static class FrameReader
+internal static class FrameReader
 {
     public const int LengthBytes = 4;
 

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Frames;
 
 /// <summary>Reads the bodies of requests.</summary>
-public static class RequestDecoder
+internal static class RequestDecoder
 {
     /// <summary>Reads the body that follows a header. Trailing bytes are ignored.</summary>
     /// <returns>Null for an unknown API. Check the reader's error before using the body.</returns>

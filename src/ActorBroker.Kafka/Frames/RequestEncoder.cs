@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Frames;
 
 /// <summary>Writes whole request frames, as clients send them.</summary>
-public static class RequestEncoder
+internal static class RequestEncoder
 {
     /// <summary>Writes the length, header and body. The writer must be empty.</summary>
     public static void Encode(WireWriter writer, short version, int correlationId, string? clientId, IRequest body)

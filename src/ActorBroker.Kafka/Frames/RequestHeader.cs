@@ -4,7 +4,7 @@ namespace ActorBroker.Kafka.Frames;
 
 /// <summary>The header of a request.</summary>
 /// <param name="ClientId">Never compact, not even in flexible versions.</param>
-public readonly record struct RequestHeader(ApiKey Key, short Version, int CorrelationId, string? ClientId)
+internal readonly record struct RequestHeader(ApiKey Key, short Version, int CorrelationId, string? ClientId)
 {
     /// <summary>Reads a header. For an unknown API or version, it reads only the fields that all versions share.</summary>
     /// <param name="likelyClientId">The client ID of the connection's previous request, which is reused if it matches.</param>

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Frames;
 
 /// <summary>Reads responses, as clients do.</summary>
-public static class ResponseDecoder
+internal static class ResponseDecoder
 {
     /// <summary>Reads header and body of the response to a request of this API and version.</summary>
     /// <returns>Null for an unknown API. Check the reader's error before using the body.</returns>

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Frames;
 
 /// <summary>Writes whole response frames, as brokers send them.</summary>
-public static class ResponseEncoder
+internal static class ResponseEncoder
 {
     /// <summary>Writes the length, header and body. The writer must be empty.</summary>
     public static void Encode(WireWriter writer, ApiKey key, short version, int correlationId, IResponse body)

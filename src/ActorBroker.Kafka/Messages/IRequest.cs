@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>The body of a request.</summary>
-public interface IRequest
+internal interface IRequest
 {
     ApiKey Api { get; }
 

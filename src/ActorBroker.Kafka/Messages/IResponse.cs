@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>The body of a response.</summary>
-public interface IResponse
+internal interface IResponse
 {
     ApiKey Api { get; }
 

@@ -5,7 +5,7 @@ using System.Text;
 namespace ActorBroker.Kafka.Sasl;
 
 /// <summary>A SCRAM mechanism. Values are the Kafka protocol's codes (KIP-554).</summary>
-public enum ScramMechanism : sbyte
+internal enum ScramMechanism : sbyte
 {
     Sha256 = 1,
     Sha512 = 2,
@@ -15,7 +15,7 @@ public enum ScramMechanism : sbyte
 /// SCRAM computations shared by client and server, named as in RFC 5802, section 3. As in Kafka clients, user names and passwords are not
 /// normalized.
 /// </summary>
-public static class Scram
+internal static class Scram
 {
     public const int IterationsMin = 4096;
 

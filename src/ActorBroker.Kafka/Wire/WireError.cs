@@ -1,7 +1,7 @@
 namespace ActorBroker.Kafka.Wire;
 
 /// <summary>Why a message cannot be read.</summary>
-public enum WireError
+internal enum WireError
 {
     None,
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Kafka.Wire;
 /// <summary>Reads the protocol's primitive types from one untrusted frame. The first invalid field sets <see cref="Error"/>, and every
 /// later read returns a default value.</summary>
 /// <remarks>Never throws. Byte fields are slices of the frame. All numbers are big endian.</remarks>
-public ref struct WireReader(ReadOnlyMemory<byte> frame)
+internal ref struct WireReader(ReadOnlyMemory<byte> frame)
 {
     /// <summary>Replaces invalid bytes with '?'. U+FFFD takes three bytes, so the text would grow when it is encoded again.</summary>
     private static readonly Encoding Utf8 = Encoding.GetEncoding(

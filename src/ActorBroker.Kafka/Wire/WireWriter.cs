@@ -8,7 +8,7 @@ namespace ActorBroker.Kafka.Wire;
 /// segments.</summary>
 /// <remarks>Not thread-safe. Dispose it once the bytes are sent. Spliced memory still belongs to the caller, and must stay valid until
 /// then.</remarks>
-public sealed class WireWriter : IDisposable
+internal sealed class WireWriter : IDisposable
 {
     private const int FirstChunkBytes = 256;
     private const int ChunkBytesMax = 64 * ByteSizes.KiB;

@@ -8,7 +8,7 @@ namespace ActorBroker.Log;
 /// For callers that build many similarly sized batches and reuse buffers. <see cref="BatchWriter"/> has more features but copies the
 /// records.
 /// </remarks>
-public sealed class BatchBuffer
+internal sealed class BatchBuffer
 {
     private readonly int _sizeMax;
     private int _end = PayloadAt;

@@ -2,7 +2,7 @@ namespace ActorBroker.Log;
 
 /// <summary>Validates a client's batch before it is appended. Every consumer can read a batch that passes.</summary>
 /// <remarks>Follows Kafka's produce rules for magic 2. The protocol layer maps each error to a Kafka error code.</remarks>
-public static class BatchCheck
+internal static class BatchCheck
 {
     /// <summary>Validates one partition's records field of a produce request, including every record. Never throws; allocates nothing for
     /// an uncompressed batch, and little for a compressed one.</summary>

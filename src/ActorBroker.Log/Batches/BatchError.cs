@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>The validation errors of a batch. They are values, not exceptions, because invalid input is expected.</summary>
-public enum BatchError
+internal enum BatchError
 {
     /// <summary>Nothing is wrong.</summary>
     None,

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>Pooled bytes of one or more record batches. The last owner disposes it; a second dispose is harmless.</summary>
 /// <remarks>One owner at a time; ownership passes with the message that carries it. Not for use after <see cref="Dispose"/>.</remarks>
-public sealed class BatchLease : IDisposable
+internal sealed class BatchLease : IDisposable
 {
     private readonly int _start;
     private readonly int _length;

@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// while (batches.MoveNext()) Use(batches.Current);
 /// if (batches.Error != BatchError.None) …
 /// </code></remarks>
-public ref struct BatchSequence
+internal ref struct BatchSequence
 {
     private readonly ReadOnlySpan<byte> _bytes;
     private readonly int _batchBytesMax;

@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// <summary>A zero-copy view of one record batch (magic 2). Big endian; layout in README, "Batch".</summary>
 /// <remarks>Valid as long as the bytes under it are. Allocates nothing. The properties never throw, except
 /// <see cref="Payload"/> of a batch that is not whole.</remarks>
-public readonly ref struct BatchView
+internal readonly ref struct BatchView
 {
     /// <summary>Size of the fixed part, and of the smallest legal batch (one that compaction emptied).</summary>
     public const int HeaderBytes = PayloadAt;

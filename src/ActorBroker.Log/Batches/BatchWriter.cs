@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// <summary>Builds one batch (magic 2) out of records. Reusable after <see cref="Clear"/>; not thread-safe.</summary>
 /// <remarks>Set the header's properties, add records, take the bytes. The defaults are a plain producer's: no codec, create time,
 /// no producer id, base offset 0, epoch −1.</remarks>
-public sealed class BatchWriter
+internal sealed class BatchWriter
 {
     private static readonly byte[] NoHeaders = [0];
     private readonly ArrayBufferWriter<byte> _payload = new();

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>A batch whose offset range also covers later batches that compaction removed.</summary>
-public static class CompactedBatch
+internal static class CompactedBatch
 {
     /// <summary>Returns the batches from an offset on, for a reader that already has the earlier ones in their original form.</summary>
     /// <param name="batches">Whole batches. If the first begins before the offset, all its records must lie before the offset too. This

@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>Reads and writes the records of control batches.</summary>
 /// <remarks>Key: int16 version, int16 type. Value of an end marker: int16 version, int32 coordinator epoch. Readers take higher
 /// versions and use the part they know.</remarks>
-public static class ControlRecord
+internal static class ControlRecord
 {
     private const short Version = 0;
     private const int KeyBytes = 4;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>The type in a control record's key. Readers ignore unknown types.</summary>
-public enum ControlType : short
+internal enum ControlType : short
 {
     /// <summary>Aborts the producer's open transaction in this partition.</summary>
     Abort = 0,

@@ -6,7 +6,7 @@ using static ActorBroker.BatchHeaderLayout;
 namespace ActorBroker.Log;
 
 /// <summary>Prepares and checks batches that are copied from one log to the same offsets of another.</summary>
-public static class CopiedBatches
+internal static class CopiedBatches
 {
     /// <summary>Whether a log can store the batch. Its records are not validated, because the source has already accepted them.</summary>
     /// <param name="batch">Whole, with a valid checksum.</param>

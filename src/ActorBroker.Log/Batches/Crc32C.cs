@@ -8,7 +8,7 @@ namespace ActorBroker.Log;
 /// <summary>CRC-32C (Castagnoli, reflected 0x82f63b78, initial and final xor all ones): the checksum of record batches.</summary>
 /// <remarks>The CPU instruction processes eight bytes with a latency of three cycles and a throughput of one per cycle. Long input is
 /// therefore split into three interleaved stripes, which are combined by advancing each stripe's checksum over zero bytes.</remarks>
-public static class Crc32C
+internal static class Crc32C
 {
     private const int StripeBytes = 256;
     private const int StepBytes = sizeof(ulong);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>Finds the records for which a batch is rejected, so that its producer can drop those and send the others again.</summary>
-public static class InvalidRecords
+internal static class InvalidRecords
 {
     /// <summary>Indexes of the invalid records, from 0. Decompresses piece by piece, stops at malformed data, and never throws.</summary>
     /// <param name="isInvalid">Is given a record's timestamp in milliseconds since 1970, and whether the record has a key.</param>

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace ActorBroker.Log;
 
 /// <summary>Murmur2 as in the Java client's default partitioner (seed 0x9747b28c), so that keys map to the same partitions.</summary>
-public static class Murmur2
+internal static class Murmur2
 {
     private const uint Seed = 0x9747b28c;
     private const uint Multiplier = 0x5bd1e995;

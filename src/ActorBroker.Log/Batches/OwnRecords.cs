@@ -11,7 +11,7 @@ namespace ActorBroker.Log;
 /// The replacement is still a control batch. Given a response with only an empty data batch, librdkafka assumes that its fetch limit is too
 /// small for the next record and eventually reports that to the application.
 /// </remarks>
-public static class OwnRecords
+internal static class OwnRecords
 {
     /// <summary>Whether the batch is an internal control batch. Transaction markers are not, because consumers need them.</summary>
     public static bool IsOwn(in BatchView batch) => batch.IsControl && !batch.IsTransactional;

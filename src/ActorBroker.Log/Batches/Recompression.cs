@@ -4,7 +4,7 @@ using static ActorBroker.BatchHeaderLayout;
 namespace ActorBroker.Log;
 
 /// <summary>Recompresses a batch with another codec. The records, and the header fields that describe them, do not change.</summary>
-public static class Recompression
+internal static class Recompression
 {
     /// <param name="batch">Has passed <see cref="BatchCheck"/>.</param>
     /// <param name="codec"><see cref="CompressionCodec.None"/> decompresses the batch.</param>

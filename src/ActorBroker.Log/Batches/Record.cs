@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>A zero-copy view of one record of a batch. Valid until its <see cref="RecordReader"/> advances or is disposed.</summary>
-public readonly ref struct Record : IRecordBytes
+internal readonly ref struct Record : IRecordBytes
 {
     private readonly ReadOnlySpan<byte> _payload;
     private readonly RecordLayout _layout;

@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Log;
 
 /// <summary>The headers of one record, for <c>foreach</c>. Allocates nothing; the bytes were checked when the record was read.</summary>
-public ref struct RecordHeaders
+internal ref struct RecordHeaders
 {
     private readonly ReadOnlySpan<byte> _section;
     private int _left;

@@ -9,7 +9,7 @@ namespace ActorBroker.Log;
 /// while (records.MoveNext()) Use(records.Current);
 /// if (records.Error != BatchError.None) …
 /// </code></remarks>
-public ref struct RecordReader
+internal ref struct RecordReader
 {
     /// <summary>
     /// Bound on what a batch may decompress to: 128 MiB, above the largest plain batch that a topic can allow. The broker rejects larger

@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// <param name="NewestAt">The zero-based index of the newest record in the batch.</param>
 /// <param name="Oldest">−1 where no record has a time.</param>
 /// <param name="OldestAt">The zero-based index of the oldest record in the batch.</param>
-public readonly record struct RecordTimes(long Newest, int NewestAt, long Oldest, int OldestAt)
+internal readonly record struct RecordTimes(long Newest, int NewestAt, long Oldest, int OldestAt)
 {
     /// <summary>Whether a record may request delayed delivery. If false, no header name begins with <c>deliver-</c>, so the batch need not
     /// be scanned again for delayed records.</summary>

@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>A reference-counted pooled buffer. It returns to the pool when the last reference is released.</summary>
 /// <remarks>Thread-safe. The creator holds the first reference.</remarks>
 /// <param name="rented">From the shared <see cref="ArrayPool{T}"/>.</param>
-public class SharedBytes(byte[] rented)
+internal class SharedBytes(byte[] rented)
 {
     private int _holders = 1;
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>The source of a batch's timestamps. The value is bit 3 of the batch attributes.</summary>
-public enum TimestampType : byte
+internal enum TimestampType : byte
 {
     /// <summary>The producer sets each record's timestamp.</summary>
     CreateTime = 0,

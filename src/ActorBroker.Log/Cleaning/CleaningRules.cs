@@ -8,5 +8,5 @@ namespace ActorBroker.Log;
 /// <param name="TombstonesMax">
 /// Tombstones at or above this offset are kept, because another replica may still have the records that they delete.
 /// </param>
-public sealed record CleaningRules(
+internal sealed record CleaningRules(
     double DirtyRatioMin, TimeSpan LagMin, TimeSpan? LagMax, TimeSpan TombstoneRetention, Offset TombstonesMax);

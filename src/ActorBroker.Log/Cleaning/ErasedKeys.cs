@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>The erasures that one pass applies to a partition's batches, wherever those are stored.</summary>
 /// <remarks>First <c>Map</c> the batches that may contain erasures, then <c>Rewrite</c> those before <see cref="End"/>. Batches must be
 /// whole and verified. Not thread-safe.</remarks>
-public sealed class ErasedKeys
+internal sealed class ErasedKeys
 {
     /// <summary>Stands for an erasure among a segment's key fingerprints.</summary>
     internal const long Fingerprint = 0;

@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>One compaction of a log: maps the keys of the dirty part, then removes superseded records segment by segment.</summary>
 /// <remarks>The log's owner takes each step, runs it on another thread and completes it. Appends, reads and retention continue
 /// meanwhile.</remarks>
-public sealed class LogCleaning
+internal sealed class LogCleaning
 {
     private readonly ILogFiles _files;
     private readonly SegmentList _segments;

@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// rewrites each earlier segment that has one of their keys.</summary>
 /// <remarks>The log's owner takes each step, runs it on another thread and completes it. Compaction may run between two steps, but not
 /// during one. The methods throw <see cref="LogIOException"/> on a disk error.</remarks>
-public sealed class LogErasures
+internal sealed class LogErasures
 {
     internal const string FileName = "erased.checkpoint";
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// <param name="Position">The first damaged batch's position in the file.</param>
 /// <param name="Bytes">The distance to the next intact batch; 0 if the file ends too early.</param>
 /// <param name="Reason">What is wrong with the first batch.</param>
-public sealed record DamagedRange(Offset From, Offset End, string File, int Position, int Bytes, string Reason)
+internal sealed record DamagedRange(Offset From, Offset End, string File, int Position, int Bytes, string Reason)
 {
     /// <summary>The batches are as they were written, but their records cannot be decoded. Every replica normally has the same.</summary>
     public bool IsUndecodable { get; internal init; }

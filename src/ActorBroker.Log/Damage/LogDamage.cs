@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// stays usable.</summary>
 /// <remarks>Not thread-safe; use it only where the log itself is used. Only a log that was opened with <see cref="RecoveryOptions"/> lists
 /// damage.</remarks>
-public sealed class LogDamage
+internal sealed class LogDamage
 {
     internal const string FileName = "damage.checkpoint";
     internal const string CutTailFileName = "cut-tail.checkpoint";

@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// returns a step, the owner runs the step on another thread and waits for it. A copy of the same size is written over the damaged bytes,
 /// so a crash leaves the range either damaged or repaired. A copy of another size, for example from a replica that is compacted
 /// differently, needs a new segment, which is swapped in like a compacted segment.</remarks>
-public sealed class RangeRepair : IDisposable
+internal sealed class RangeRepair : IDisposable
 {
     /// <summary>Once this many bytes are buffered, they are written to the new segment before further copies are accepted.</summary>
     private const int PendingBytesMax = 4 * ByteSizes.MiB;

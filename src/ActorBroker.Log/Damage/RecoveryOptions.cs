@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// failure.</param>
 /// <param name="EpochMax">The last leader epoch that the owner knows of. A batch with a later one counts as damaged, unless the next batch
 /// or the note of the log's end confirms it: the owner's state is then older than the log.</param>
-public sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax = int.MaxValue)
+internal sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax = int.MaxValue)
 {
     /// <summary>Receives the fsyncs of creating the log, and of invalidating its clean-close marker. Null runs them at once.</summary>
     public DeferredFlush? Deferred { get; init; }

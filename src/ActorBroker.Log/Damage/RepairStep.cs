@@ -3,7 +3,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>A bounded part of a <see cref="RangeRepair"/> that blocks on the disk. It runs on any thread while the log is in use.</summary>
-public sealed class RepairStep
+internal sealed class RepairStep
 {
     private readonly ILogFiles _files;
     private readonly SharedFile _segment;

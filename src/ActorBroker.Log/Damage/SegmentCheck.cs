@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>Verifies the batches of one segment on any thread: their CRCs, lengths, offsets and leader epochs.</summary>
 /// <remarks>It changes nothing. A segment that is truncated or repaired meanwhile can yield a false alarm, so the log's owner verifies the
 /// result with <see cref="LogDamage.Verify"/>.</remarks>
-public sealed class SegmentCheck : IDisposable
+internal sealed class SegmentCheck : IDisposable
 {
     private readonly int _size;
     private readonly EpochHistory? _epochs;

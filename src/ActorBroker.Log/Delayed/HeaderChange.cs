@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>Removes and appends record headers, one record at a time. Not thread-safe.</summary>
 /// <param name="isDropped">Decides by its UTF-8 name whether a header is removed.</param>
-public sealed class HeaderChange(Func<ReadOnlySpan<byte>, bool> isDropped)
+internal sealed class HeaderChange(Func<ReadOnlySpan<byte>, bool> isDropped)
 {
     private readonly ArrayBufferWriter<byte> _section = new();
     private readonly ArrayBufferWriter<byte> _added = new();

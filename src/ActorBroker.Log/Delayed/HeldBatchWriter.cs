@@ -17,7 +17,7 @@ namespace ActorBroker.Log;
 /// whole timestamp
 /// </code></remarks>
 /// <param name="sent">The producer's batch.</param>
-public sealed class HeldBatchWriter(BatchView sent)
+internal sealed class HeldBatchWriter(BatchView sent)
 {
     private readonly ArrayBufferWriter<byte> _value = Begin(sent);
     private readonly CompressionCodec _codec = sent.Codec;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>Where a delayed record goes when it is due.</summary>
-public enum Destination : byte
+internal enum Destination : byte
 {
     /// <summary>Appended to the log that holds it.</summary>
     Partition = 0,
@@ -18,7 +18,7 @@ public enum Destination : byte
 /// <param name="AfterMs">The minimum delay after its batch was written or its transaction committed; or <see cref="NoDelay"/>.</param>
 /// <param name="Cancels">Whether the record cancels the earlier delayed records that have the same key and the destination
 /// <c>Partition</c>.</param>
-public readonly record struct Hold(Destination Destination, long AtMs, long AfterMs, bool Cancels)
+internal readonly record struct Hold(Destination Destination, long AtMs, long AfterMs, bool Cancels)
 {
     /// <summary>Makes the due time independent of the arrival time, which may come from a clock that was ahead. The value is negative
     /// enough to outweigh any Unix timestamp.</summary>

@@ -7,4 +7,4 @@ namespace ActorBroker.Log;
 /// <param name="Count">The number of records in that batch.</param>
 /// <param name="Cancelled">The number of due records that were cancelled, and are omitted.</param>
 /// <param name="IsMoreDue">Whether more records are due than fit in the batch.</param>
-public sealed record Release(byte[] Note, byte[]? Records, int Count, int Cancelled, bool IsMoreDue);
+internal sealed record Release(byte[] Note, byte[]? Records, int Count, int Cancelled, bool IsMoreDue);

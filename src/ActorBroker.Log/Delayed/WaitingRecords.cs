@@ -9,7 +9,7 @@ namespace ActorBroker.Log;
 /// <remarks>Not thread-safe. A log has an instance only while it has delayed records. Releasing a record means delivering it when it is
 /// due. After a <see cref="LogIOException"/>, reopen the log. If the exception names a damaged range, repeat the failed call after the
 /// repair instead. How it works is in README, "Waiting records".</remarks>
-public sealed class WaitingRecords : IDisposable
+internal sealed class WaitingRecords : IDisposable
 {
     internal const string FileName = "waiting.checkpoint";
 

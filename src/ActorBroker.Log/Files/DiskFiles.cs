@@ -2,7 +2,7 @@ namespace ActorBroker.Log.Files;
 
 /// <summary>The real disk. The one place in the product that opens a file.</summary>
 /// <remarks>Thread-safe. Messages name the file, what was tried and what the operating system said.</remarks>
-public sealed class DiskFiles : ILogFiles
+internal sealed class DiskFiles : ILogFiles
 {
     /// <summary>Ending of a file that <see cref="Replace"/> has not finished; a crash may leave one behind.</summary>
     public const string TemporarySuffix = ".tmp";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -9,8 +8,7 @@ namespace ActorBroker.Log.Files;
 /// <summary>Flushes files and directories, and checks the result.</summary>
 /// <remarks>Never repeat a failed flush: the kernel reports a lost write once, and then treats its pages as clean. For that reason the
 /// exception does not carry the error number, so that a failed flush is not mistaken for a full disk, which is recoverable.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static unsafe partial class DiskFlush
+internal static unsafe partial class DiskFlush
 {
     private const int Interrupted = 4, InputOutput = 5, Invalid = 22, NoSuchControl = 25;
 

@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Log.Files;
 
 /// <summary>Builds the names of renamed log directories.</summary>
-public static class FolderName
+internal static class FolderName
 {
     /// <summary>The name limit of common file systems, in bytes. The longest topic name comes close to it.</summary>
     private const int BytesMax = 255;

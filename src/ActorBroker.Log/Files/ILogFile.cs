@@ -3,7 +3,7 @@ namespace ActorBroker.Log.Files;
 /// <summary>One open file. Positions and sizes are bytes.</summary>
 /// <remarks>Owned by one log; only <see cref="Flush"/> and <see cref="Read"/> may be called from another thread than the owner's.
 /// Every member throws <see cref="LogIOException"/> on an I/O error.</remarks>
-public interface ILogFile : IDisposable
+internal interface ILogFile : IDisposable
 {
     string Path { get; }
 

@@ -3,7 +3,7 @@ namespace ActorBroker.Log.Files;
 /// <summary>The broker's file system abstraction, which tests and the simulation replace.</summary>
 /// <remarks>Thread-safe. Every member throws <see cref="LogIOException"/> on an I/O error. An open file may be deleted or
 /// replaced, and its folder renamed or deleted: the handle keeps its content, and the name is free at once.</remarks>
-public interface ILogFiles
+internal interface ILogFiles
 {
     /// <summary>Identifies the machine's current boot; a change means that unflushed writes may be lost. Null if unavailable.</summary>
     string? Boot { get; }

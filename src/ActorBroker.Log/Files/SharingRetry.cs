@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorBroker.Log.Files;
 
 #pragma warning disable RS0030 // part of the implementation of ILogFiles for a real disk
 
 /// <summary>Repeats an operation that Windows refuses because the file is open elsewhere for a moment: in a virus scanner, the
 /// search indexer, or a reader on another thread. On other systems the operation runs once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SharingRetry
+internal static class SharingRetry
 {
     private const int SharingViolation = unchecked((int)0x80070020), AccessDenied = unchecked((int)0x80070005);
     private const int FolderNotEmpty = unchecked((int)0x80070091);

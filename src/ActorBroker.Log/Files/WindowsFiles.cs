@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace ActorBroker.Log.Files;
@@ -10,8 +9,7 @@ namespace ActorBroker.Log.Files;
 /// its name lives on as <c>N.removed</c> until its last handle is closed. Each change to a name is still one atomic operation.
 /// Thread-safe.</remarks>
 /// <param name="disk">A file system with Windows' rules, whose files are opened only through this instance.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WindowsFiles(ILogFiles disk) : ILogFiles
+internal sealed class WindowsFiles(ILogFiles disk) : ILogFiles
 {
     private const string RemovedSuffix = ".removed";
 

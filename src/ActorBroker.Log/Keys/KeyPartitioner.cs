@@ -3,7 +3,7 @@ using System.IO.Hashing;
 namespace ActorBroker.Log;
 
 /// <summary>Where Kafka's clients put a key by default.</summary>
-public static class KeyPartitioner
+internal static class KeyPartitioner
 {
     /// <param name="partitioner"><c>crc32</c> for librdkafka, or <c>murmur2</c> for the Java client.</param>
     public static int PartitionOf(string partitioner, ReadOnlySpan<byte> key, int partitions) => partitioner == KeyNames.Crc32Partitioner

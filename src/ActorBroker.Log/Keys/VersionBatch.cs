@@ -2,7 +2,7 @@ namespace ActorBroker.Log;
 
 /// <summary>The control batch of type <see cref="ControlType.KeyVersions"/>. It preserves the versions of keys whose last record is about
 /// to be deleted, so compaction keeps it, and cluster links and backups copy it.</summary>
-public static class VersionBatch
+internal static class VersionBatch
 {
     /// <param name="batch">Whole.</param>
     /// <param name="value">The value of its record; see docs/development/key-index.md.</param>

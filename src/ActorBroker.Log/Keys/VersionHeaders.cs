@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 
 /// <summary>The headers with a key's version: a producer's condition <c>expected-version</c>, which the leader of an indexed topic replaces
 /// with <c>key-version</c>. Both are decimal text.</summary>
-public static class VersionHeaders
+internal static class VersionHeaders
 {
     /// <summary>The record has no such header.</summary>
     public const long Absent = -1;

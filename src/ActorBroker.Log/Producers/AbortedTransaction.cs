@@ -3,4 +3,4 @@ namespace ActorBroker.Log;
 /// <summary>An aborted transaction in one partition.</summary>
 /// <param name="First">The offset of its first record.</param>
 /// <param name="Last">The offset of its abort marker.</param>
-public readonly record struct AbortedTransaction(long ProducerId, Offset First, Offset Last);
+internal readonly record struct AbortedTransaction(long ProducerId, Offset First, Offset Last);

@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>Checks that a batch with the sequence numbers of a stored one also has its records.</summary>
 /// <remarks>Comparing the batches' checksums is not enough: a retry may have new timestamps, and the broker stamps, recompresses and
 /// splits batches. Duplicates are rare, so the stored batch is read again, and the producer state needs no fingerprint.</remarks>
-public static class Duplicates
+internal static class Duplicates
 {
     /// <summary>Whether the stored batch has other keys, values or headers. False if it is no longer whole in the local log.</summary>
     /// <param name="log">All its buffered batches must have been written.</param>

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 /// <param name="LastSequence">−1: its next record begins a new sequence.</param>
 /// <param name="LastWriteMs">The clock's time: milliseconds since 1970, UTC.</param>
 /// <param name="TransactionStart">First offset of its open transaction; <see cref="Offset.None"/>: none is open.</param>
-public readonly record struct KnownProducer(long ProducerId, short Epoch, int LastSequence, long LastWriteMs, Offset TransactionStart)
+internal readonly record struct KnownProducer(long ProducerId, short Epoch, int LastSequence, long LastWriteMs, Offset TransactionStart)
 {
     /// <summary>The largest timestamp in its last batch, or <see cref="LastWriteMs"/> if that is a transaction marker.</summary>
     public long LastTimestamp { get; internal init; }

@@ -53,7 +53,7 @@ internal static class ProducerSnapshot
     /// <param name="aborted">The log's aborted transactions, against which the snapshot is checked. If null, the table's own are
     /// used.</param>
     /// <returns>False when the bytes are not exactly what <see cref="Encode"/> writes; then the table is empty.</returns>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, Offset expected, ProducerTable table, AbortedTransactions? aborted = null)
+    public static bool TryDecode(ReadOnlySpan<byte> bytes, Offset expected, ProducerTable table, AbortedIndex? aborted = null)
     {
         Check.That(table.Count == 0);
         if (bytes.Length < FirstHeaderBytes + CrcBytes) return false;

@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 /// <remarks>Grows with the producers that wrote within the expiry time, up to <see cref="LogSettings.ProducersMax"/>; a full table forgets
 /// those that wrote longest ago, unless their transaction is open. Not thread-safe; only its log uses it.</remarks>
 /// <param name="aborted">Receives the aborted transactions; null if they are not tracked.</param>
-internal sealed class ProducerTable(AbortedTransactions? aborted = null)
+internal sealed class ProducerTable(AbortedIndex? aborted = null)
 {
     /// <summary>Below this count, producers are not swept except when a segment rolls.</summary>
     private const int SweepCountMin = 1024;
@@ -23,7 +23,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
     public IReadOnlyCollection<ProducerState> All => _producers.Values;
 
-    public AbortedTransactions? Aborted => aborted;
+    public AbortedIndex? Aborted => aborted;
 
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _open is { Count: > 0 } open ? new Offset(open.Min) : Offset.None;

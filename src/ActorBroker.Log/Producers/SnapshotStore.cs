@@ -73,7 +73,7 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
     }
 
     /// <summary>Writes the owner's copy of a snapshot, if no file has the producers of the deleted segments.</summary>
-    public void RestoreFrom(LogFacts facts, Offset firstSegment, Offset end, AbortedTransactions aborted)
+    public void RestoreFrom(LogFacts facts, Offset firstSegment, Offset end, AbortedIndex aborted)
     {
         var table = new ProducerTable();
         if (firstSegment <= facts.FirstSegment && facts.FirstSegment <= end
@@ -87,7 +87,7 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
 
     /// <summary>Requires that no power failure can have torn a snapshot. A crash or a full disk leaves only an empty file.</summary>
     /// <exception cref="LogCorruptException">Every snapshot with the producers of the deleted segments is damaged.</exception>
-    public void RequireIntact(Offset firstSegment, Offset end, AbortedTransactions aborted)
+    public void RequireIntact(Offset firstSegment, Offset end, AbortedIndex aborted)
     {
         if (firstSegment > Offset.Zero && Read(new ProducerTable(), end, aborted) < firstSegment
             && KnownOffsets.Where(offset => firstSegment <= offset && offset <= end).Select(PathOf)
@@ -99,7 +99,7 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
     }
 
     /// <summary>As <see cref="Load"/> into an empty table, but deletes nothing.</summary>
-    public Offset Read(ProducerTable table, Offset end, AbortedTransactions? aborted) => Enumerable.Reverse(KnownOffsets).FirstOrDefault(
+    public Offset Read(ProducerTable table, Offset end, AbortedIndex? aborted) => Enumerable.Reverse(KnownOffsets).FirstOrDefault(
         offset => offset <= end && files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table, aborted),
         Offset.None);
 

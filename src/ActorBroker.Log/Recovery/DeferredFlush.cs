@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// can remove the log's folder or bring back its clean-close marker. The owner must have stored that fact elsewhere before the first
 /// append, and then recover with <see cref="RecoveryOptions.DistrustsCleanClose"/>. Only the owner adds and seals; any thread may run a
 /// sealed instance.</remarks>
-public sealed class DeferredFlush(ILogFiles files)
+internal sealed class DeferredFlush(ILogFiles files)
 {
     private readonly List<(string Path, bool IsFolder)> _pending = [];
     private volatile LogIOException? _failure;

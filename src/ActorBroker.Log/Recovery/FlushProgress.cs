@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// <remarks>Owner: the log.</remarks>
 internal sealed class FlushProgress(
     ILogFiles files, string folder, SegmentList segments, LogOffsets offsets, EpochHistory epochs, LogCheckpoints checkpoints,
-    AbortedTransactions? aborted, SnapshotStore snapshots)
+    AbortedIndex? aborted, SnapshotStore snapshots)
 {
     private int _generation;
     private int _folderChangesFlushed;

@@ -76,7 +76,7 @@ internal sealed class FolderInventory
             SegmentFileName.DeletedSuffix => IsOfSegment(stem),
             DiskFiles.TemporarySuffix => IsOfSegment(stem)
                 || stem is LogCheckpoints.RecoveryPointName or LogCheckpoints.LogStartName or LogCheckpoints.CleanCloseName
-                    or EpochHistory.FileName or CleanerCheckpoint.FileName or SealedSegments.FileName or AbortedTransactions.FileName
+                    or EpochHistory.FileName or CleanerCheckpoint.FileName or SealedSegments.FileName or AbortedIndex.FileName
                     or CleaningFiles.SwapName
                     or WaitingRecords.FileName or LogDamage.FileName or LogDamage.CutTailFileName,
             _ => false,

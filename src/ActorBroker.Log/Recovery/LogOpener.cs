@@ -476,7 +476,7 @@ internal sealed class LogOpener
         while (segments.Count > 1 && segments.First.End <= start) segments.RemoveFirst();
         if (end > Offset.Zero && segments.First.BaseOffset == end) RestoreEpochOfEmptyLog(end);
         _epochs.AdvanceStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
-        var aborted = new AbortedTransactions(_files, _folder, segments);
+        var aborted = new AbortedIndex(_files, _folder, segments);
         if (!isClean) aborted.Repair();
         snapshots.RestoreFrom(_facts, segments.First.BaseOffset, end, aborted);
         if (_options is { NeedsEarlierProducers: true } && (isClean || _options.HasKeptPower))

@@ -26,7 +26,7 @@ internal static class ProducerReplay
 
     /// <summary>The producers as of an earlier offset. Changes neither the log's table nor its files.</summary>
     public static ProducerTable At(
-        Offset end, SegmentList segments, SnapshotStore snapshots, AbortedTransactions? aborted, RetentionTime time, LogSettings settings)
+        Offset end, SegmentList segments, SnapshotStore snapshots, AbortedIndex? aborted, RetentionTime time, LogSettings settings)
     {
         var producers = new ProducerTable();
         Replay(segments, producers, StartAfter(snapshots.Read(producers, end, aborted), segments, producers), end, time, settings);

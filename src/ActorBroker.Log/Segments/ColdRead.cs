@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// <summary>Loads the part of a segment that a read needs into the page cache, so that the log's owner does not wait for the
 /// disk.</summary>
 /// <remarks>It only warms the cache. The owner then reads and verifies the batches as usual, so the log may change meanwhile.</remarks>
-public sealed class ColdRead
+internal sealed class ColdRead
 {
     private const int PieceBytes = 64 * ByteSizes.KiB;
 

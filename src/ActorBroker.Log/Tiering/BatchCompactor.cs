@@ -6,7 +6,7 @@ namespace ActorBroker.Log;
 /// <summary>One compaction pass over batches that are stored outside a <see cref="PartitionLog"/>, by the same rules.</summary>
 /// <remarks>First call <c>Map</c> on the batches that are not yet compacted, then <c>Rewrite</c> on all batches, both times in offset
 /// order. Batches must be whole and verified. Not thread-safe.</remarks>
-public sealed class BatchCompactor
+internal sealed class BatchCompactor
 {
     private readonly KeyMap _keys;
     private readonly Offset _tombstonesEnd;

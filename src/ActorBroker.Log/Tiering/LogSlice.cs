@@ -3,7 +3,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>Committed batches of one segment, readable from any thread even after the log has deleted or compacted that segment.</summary>
-public sealed class LogSlice : IDisposable
+internal sealed class LogSlice : IDisposable
 {
     private readonly int _position;
     private readonly EpochHistory? _epochs;

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ActorBroker.Messages.Configuration;
 
 /// <summary>The spelling of enum values in settings: <c>BeforeAck</c> is <c>before-ack</c>.</summary>
-public static class Choices
+internal static class Choices
 {
     public static bool TryParse<T>(string text, out T value) where T : struct, Enum
     {

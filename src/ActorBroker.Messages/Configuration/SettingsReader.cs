@@ -7,7 +7,7 @@ namespace ActorBroker.Messages.Configuration;
 /// <summary>Reads typed, bounded settings below one path of a configuration: a node's, or a client's.</summary>
 /// <exception cref="SettingsException">Thrown by every method for a value that is missing, unreadable or out of bounds.</exception>
 /// <param name="template">The section that supplies defaults for <paramref name="path"/>, or null.</param>
-public sealed class SettingsReader(Config config, string path, string? template = null)
+internal sealed class SettingsReader(Config config, string path, string? template = null)
 {
     /// <summary>The key that holds the defaults in a section with user-defined entry names.</summary>
     public const string AnyName = "*";

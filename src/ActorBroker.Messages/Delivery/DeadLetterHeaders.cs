@@ -1,7 +1,7 @@
 namespace ActorBroker.Messages.Delivery;
 
 /// <summary>Headers appended to a record when it is dead-lettered. Values are UTF-8 text.</summary>
-public static class DeadLetterHeaders
+internal static class DeadLetterHeaders
 {
     /// <summary>The common prefix of the header names.</summary>
     public const string Prefix = "dead-letter.";

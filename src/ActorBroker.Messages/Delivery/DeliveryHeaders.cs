@@ -4,7 +4,7 @@ namespace ActorBroker.Messages.Delivery;
 /// Headers with which a producer schedules a record's delivery. Values are UTF-8 text; if a header is repeated, the last one wins. The
 /// broker strips them, so a copy of the record is not delayed again.
 /// </summary>
-public static class DeliveryHeaders
+internal static class DeliveryHeaders
 {
     /// <summary>The earliest delivery time: see <see cref="DeliveryTimes.TryParseTime"/>.</summary>
     public const string At = "deliver-at";

@@ -1,7 +1,7 @@
 namespace ActorBroker.Messages.Delivery;
 
 /// <summary>The topic settings of delays and retries.</summary>
-public static class DeliverySettingNames
+internal static class DeliverySettingNames
 {
     /// <summary>The minimum delay of every record in the topic, in milliseconds.</summary>
     public const string Delay = "delivery.delay.ms";

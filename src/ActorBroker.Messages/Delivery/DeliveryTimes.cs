@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorBroker.Messages.Delivery;
 
 /// <summary>Parses and formats the times and durations in delayed-delivery headers and settings.</summary>
-public static class DeliveryTimes
+internal static class DeliveryTimes
 {
     /// <summary>The maximum length of a time or duration, in characters.</summary>
     public const int LengthMax = 40;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Messages.Delivery;
 
 /// <summary>Headers of a record in a group's retry topic. Values are UTF-8 text; if a header is repeated, the last one wins.</summary>
-public static class RetryHeaders
+internal static class RetryHeaders
 {
     /// <summary>The common prefix of the header names.</summary>
     public const string Prefix = "retry.";

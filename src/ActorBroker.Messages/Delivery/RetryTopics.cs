@@ -1,7 +1,7 @@
 namespace ActorBroker.Messages.Delivery;
 
 /// <summary>Names of a consumer group's retry and dead-letter topics.</summary>
-public static class RetryTopics
+internal static class RetryTopics
 {
     public const string RetrySuffix = ".retry";
 

@@ -98,4 +98,4 @@ public sealed record ReadFailed(string Topic, int Partition, string Reason, bool
 
 /// <summary>A request that a gateway forwards to the partition's leader.</summary>
 /// <param name="Message">A <see cref="Produce"/> or <see cref="Read"/>.</param>
-public sealed record PassedOn(IGatewayMessage Message) : IGatewayMessage;
+internal sealed record PassedOn(IGatewayMessage Message) : IGatewayMessage;

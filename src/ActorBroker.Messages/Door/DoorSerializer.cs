@@ -8,7 +8,7 @@ namespace ActorBroker.Messages.Door;
 /// <summary>Serializes the messages of the Akka gateway (<see cref="IGatewayMessage"/>). A manifest is a character for the type and a digit
 /// for the version. Later releases may append fields, which earlier ones ignore; any other change needs a new version.</summary>
 /// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
-public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Part of the protocol: it never changes.</summary>
     public override int Identifier => 4712;

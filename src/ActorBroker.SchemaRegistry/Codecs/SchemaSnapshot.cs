@@ -11,7 +11,7 @@ namespace ActorBroker.Connect.Codecs;
 /// <summary>Converts between JSON and Confluent's wire format without I/O, using a snapshot of a registry's schemas.</summary>
 /// <remarks>Not thread-safe. Conversions throw <see cref="FormatException"/> if the schema is unknown or forbidden, or the data does
 /// not match it.</remarks>
-public sealed class SchemaSnapshot
+internal sealed class SchemaSnapshot
 {
     private const int CachedMax = 200;
     private const int JsonBytesMax = 16 * ByteSizes.MiB;

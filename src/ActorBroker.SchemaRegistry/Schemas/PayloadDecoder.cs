@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Schemas;
 /// <summary>Decodes payloads of one registered schema for display. The wire format is a zero byte, a four-byte schema ID, and the
 /// data.</summary>
 /// <remarks>Thread-safe. Safe for untrusted input: no allocation depends on a declared length, and depth and work are limited.</remarks>
-public sealed class PayloadDecoder
+internal sealed class PayloadDecoder
 {
     private const int PrefixBytes = 5;
     private readonly IParsedSchema _schema;

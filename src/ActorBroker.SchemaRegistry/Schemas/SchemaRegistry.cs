@@ -37,7 +37,7 @@ public sealed class SchemaRegistry
     /// <param name="allows">As <see cref="RegistryRequest.Allows"/>: a schema needs Describe on one of its subjects.</param>
     /// <exception cref="FormatException">The schema does not exist, the caller is not authorized, or the registry cannot be
     /// read.</exception>
-    public async Task<PayloadDecoder> FindDecoderAsync(int id, Func<Messages.AccessOperation, string?, bool> allows, CancellationToken ct)
+    internal async Task<PayloadDecoder> FindDecoderAsync(int id, Func<Messages.AccessOperation, string?, bool> allows, CancellationToken ct)
     {
         var request = new RegistryRequest("GET", [], _ => null, default) { Allows = allows };
         try

@@ -1,6 +1,5 @@
 using System.Security.Claims;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;

@@ -6,8 +6,7 @@ namespace ActorBroker.Cluster;
 /// <summary>The entity that a quota applies to (KIP-546).</summary>
 /// <param name="Type"><see cref="User"/>, <see cref="ClientId"/> or <see cref="Ip"/>.</param>
 /// <param name="Name">The user name, client id or IP address; null for the default entity of the type.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuotaEntity(string Type, string? Name)
+internal sealed record QuotaEntity(string Type, string? Name)
 {
     public const string User = "user";
     public const string ClientId = "client-id";
@@ -50,8 +49,7 @@ public sealed record QuotaEntity(string Type, string? Name)
 }
 
 /// <summary>The quota keys. Each limit is above 0 and is enforced per node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuotaKey
+internal static class QuotaKey
 {
     /// <summary>Request bytes per second.</summary>
     public const string ProducerByteRate = "producer_byte_rate";

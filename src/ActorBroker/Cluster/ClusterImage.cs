@@ -9,8 +9,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Immutable snapshot of the cluster's metadata. Only the controller publishes new ones.</summary>
 /// <param name="Version">The metadata log offset after the last applied record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterImage(
+internal sealed record ClusterImage(
     long Version,
     Guid ClusterId,
     ImmutableDictionary<NodeId, NodeImage> Nodes,
@@ -187,8 +186,7 @@ public sealed record ClusterImage(
 }
 
 /// <summary>A node's status in the metadata.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NodeStatus
+internal enum NodeStatus
 {
     Online,
 
@@ -210,8 +208,7 @@ public enum NodeStatus
 /// <param name="Listeners">The advertised addresses of its named listeners; null if it has none.</param>
 /// <param name="Throttle">Null means <see cref="NodeThrottle.None"/>.</param>
 /// <param name="IsGivenUp">It is offline and decommissioned. It is removed once it holds no replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeImage(
+internal sealed record NodeImage(
     NodeId Id,
     string Host,
     int Port,
@@ -240,8 +237,7 @@ public sealed record NodeImage(
 /// <summary>A topic.</summary>
 /// <param name="Configs">The overridden settings; the others use the defaults.</param>
 /// <param name="FirstEpoch">The initial leader epoch of its partitions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicImage(
+internal sealed record TopicImage(
     Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs,
     int FirstEpoch = 1)
 {

@@ -9,8 +9,7 @@ namespace ActorBroker.Cluster;
 /// <summary>What the rest of the node sees of the cluster's metadata: the current image, and the actor that changes it.</summary>
 /// <remarks><see cref="Current"/> may be read from any thread. Only the controller sets it, before it replies to the command that changed
 /// it.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClusterMetadata
+internal interface IClusterMetadata
 {
     ClusterImage Current { get; }
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Cluster;
 /// <summary>The replication factor of topics that specify none: broker.topics.default-replication-factor.</summary>
 /// <param name="Fixed">Null (<c>auto</c>): 3 with at least three nodes, one of which may be offline, otherwise 1. Two replicas would not
 /// help, because one of two is not a majority.</param>
-public readonly record struct DefaultReplicationFactor(int? Fixed)
+internal readonly record struct DefaultReplicationFactor(int? Fixed)
 {
     private const string Setting = "default-replication-factor";
     private const string Auto = "auto";

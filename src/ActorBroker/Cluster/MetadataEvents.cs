@@ -2,25 +2,22 @@ using System.Text.Json.Serialization;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Cluster;
 
 /// <summary>Event of the metadata log. Applied in order they give the <see cref="ClusterImage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMetadataEvent : IStored;
+internal interface IMetadataEvent : IStored;
 
 /// <summary>Event: the cluster was bootstrapped.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterCreated(Guid ClusterId) : IMetadataEvent;
+internal sealed record ClusterCreated(Guid ClusterId) : IMetadataEvent;
 
 /// <summary>Event: a node has registered with these addresses.</summary>
 /// <param name="AkkaAddress">The address of its actor system.</param>
 /// <param name="FolderId">The ID of its data directory.</param>
 /// <param name="Incarnation">Incremented when the node restarts with an empty data directory.</param>
 /// <param name="Listeners">Its other addresses for clients; null: none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeRegistered(
+internal sealed record NodeRegistered(
     int Node, int Incarnation, Guid FolderId, string Host, int Port, string? Rack, string AkkaAddress, ListenerAddress[]? Listeners = null)
         : IMetadataEvent;
 
@@ -29,75 +26,61 @@ public sealed record NodeRegistered(
 /// <param name="IsDrained">An operator has drained it.</param>
 /// <param name="IsLeaving">It is shutting down.</param>
 /// <param name="IsGivenUp">An operator has decommissioned it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatusChanged(int Node, bool IsAlive, bool IsDrained, bool IsLeaving, bool IsGivenUp = false) : IMetadataEvent
+internal sealed record NodeStatusChanged(int Node, bool IsAlive, bool IsDrained, bool IsLeaving, bool IsGivenUp = false) : IMetadataEvent
 {
     internal bool IsDecommissioned => IsGivenUp;
 }
 
 /// <summary>Event: sets a node's reassignment throttle; see <see cref="NodeThrottle"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeThrottled(int Node, NodeThrottle Throttle) : IMetadataEvent;
+internal sealed record NodeThrottled(int Node, NodeThrottle Throttle) : IMetadataEvent;
 
 /// <summary>Event: a node without replicas was removed, and its ID can be reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeRemoved(int Node) : IMetadataEvent;
+internal sealed record NodeRemoved(int Node) : IMetadataEvent;
 
 /// <summary>Event: a topic was created.</summary>
 /// <param name="Replicas">The node IDs of each partition. The first is the preferred and the initial leader.</param>
 /// <param name="FirstEpoch">The initial leader epoch. It exceeds those of deleted topics, so that clients notice a recreated topic.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicCreated(
+internal sealed record TopicCreated(
     Guid TopicId, string Name, bool IsInternal, int[][] Replicas, Dictionary<string, string> Configs, int FirstEpoch = 1) : IMetadataEvent;
 
 /// <summary>Event: a topic and its data were deleted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicDeleted(Guid TopicId, string Name) : IMetadataEvent;
+internal sealed record TopicDeleted(Guid TopicId, string Name) : IMetadataEvent;
 
 /// <summary>Event: a topic has more partitions.</summary>
 /// <param name="Replicas">Node ids of the new partitions, numbered on from the last one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionsAdded(string Name, int[][] Replicas) : IMetadataEvent;
+internal sealed record PartitionsAdded(string Name, int[][] Replicas) : IMetadataEvent;
 
 /// <summary>Event: replaces a topic's setting overrides.</summary>
 /// <param name="Name">Empty for the cluster-wide topic defaults.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicConfigured(string Name, Dictionary<string, string> Configs) : IMetadataEvent;
+internal sealed record TopicConfigured(string Name, Dictionary<string, string> Configs) : IMetadataEvent;
 
 /// <summary>Event: a node leads these partitions in these epochs. Stale epochs are ignored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeadersElected(int Node, LedTopic[] Topics) : IMetadataEvent;
+internal sealed record LeadersElected(int Node, LedTopic[] Topics) : IMetadataEvent;
 
 /// <summary>The partitions of one topic in <see cref="LeadersElected"/>; both arrays are of the same length.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LedTopic(Guid TopicId, int[] Partitions, int[] Epochs);
+internal sealed record LedTopic(Guid TopicId, int[] Partitions, int[] Epochs);
 
 /// <summary>Event: the ISRs of these partitions have changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InSyncChanged(LaggingReplicas[] Partitions) : IMetadataEvent;
+internal sealed record InSyncChanged(LaggingReplicas[] Partitions) : IMetadataEvent;
 
 /// <summary>One partition in <see cref="InSyncChanged"/>.</summary>
 /// <param name="Epoch">The epoch of the reporting leader. Reports from stale epochs are ignored.</param>
 /// <param name="Nodes">The replicas outside the ISR.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaggingReplicas(Guid TopicId, int Partition, int Epoch, int[] Nodes);
+internal sealed record LaggingReplicas(Guid TopicId, int Partition, int Epoch, int[] Nodes);
 
 /// <summary>Event: reassignments have started. Each moves, adds or removes one replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MovesStarted(StartedMove[] Moves) : IMetadataEvent;
+internal sealed record MovesStarted(StartedMove[] Moves) : IMetadataEvent;
 
 /// <summary>One of <see cref="MovesStarted"/>.</summary>
 /// <param name="From">−1: a replica is added.</param>
 /// <param name="To">−1: a replica is removed, never the last one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StartedMove(Guid TopicId, int Partition, long Number, int From, int To);
+internal sealed record StartedMove(Guid TopicId, int Partition, long Number, int From, int To);
 
 /// <summary>Event: the target has caught up and replaces the source as a replica.</summary>
 /// <param name="Epoch">The epoch of the reporting leader.</param>
 /// <param name="Leader">That leader. −1 occurs only in logs of earlier releases. It means that the target was copied from the only replica,
 /// and is the new leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent
+internal sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent
 {
     internal bool IsLegacyCopy => Leader < 0;
 }
@@ -105,54 +88,44 @@ public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int 
 /// <summary>Event: a reassignment was cancelled.</summary>
 /// <param name="MustWithdraw">The Raft group must remove the replica that the reassignment may have added. False occurs only in logs of
 /// earlier releases.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveCancelled(Guid TopicId, int Partition, long Number, bool MustWithdraw = false) : IMetadataEvent;
+internal sealed record MoveCancelled(Guid TopicId, int Partition, long Number, bool MustWithdraw = false) : IMetadataEvent;
 
 /// <summary>Event: sets or clears the manual placement of partitions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionsPlaced(PlacedPartition[] Partitions) : IMetadataEvent;
+internal sealed record PartitionsPlaced(PlacedPartition[] Partitions) : IMetadataEvent;
 
 /// <summary>One of <see cref="PartitionsPlaced"/>.</summary>
 /// <param name="Node">−1: wherever the balancer puts it.</param>
 /// <param name="Nodes">The replicas, preferred leader first. All −1: that many replicas on any nodes. Null: only
 /// <paramref name="Node"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlacedPartition(Guid TopicId, int Partition, int Node, int[]? Nodes = null);
+internal sealed record PlacedPartition(Guid TopicId, int Partition, int Node, int[]? Nodes = null);
 
 /// <summary>Event: an unclean leader election. Each partition drops its other replicas and continues from one node's log.</summary>
 /// <param name="Folders">The data directories of the nodes dropped by an unsafe recovery of the metadata quorum. Their contents may
 /// conflict with later changes. Null: none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicasGivenUp(RemainingReplica[] Partitions, Guid[]? Folders = null) : IMetadataEvent;
+internal sealed record ReplicasGivenUp(RemainingReplica[] Partitions, Guid[]? Folders = null) : IMetadataEvent;
 
 /// <summary>One partition in <see cref="ReplicasGivenUp"/>.</summary>
 /// <param name="Node">The new leader, and the only replica until others are rebuilt. If it has no data, the partition restarts
 /// empty.</param>
 /// <param name="Epoch">Above every epoch that may have had a leader. The entry is ignored if the partition has already reached it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemainingReplica(Guid TopicId, int Partition, int Node, int Epoch);
+internal sealed record RemainingReplica(Guid TopicId, int Partition, int Node, int Epoch);
 
 /// <summary>Event: replaces an entity's quotas.</summary>
 /// <param name="Limits">By <see cref="QuotaKey"/>; none: the entity has no quota any more.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuotaConfigured(QuotaEntity Entity, Dictionary<string, double> Limits) : IMetadataEvent;
+internal sealed record QuotaConfigured(QuotaEntity Entity, Dictionary<string, double> Limits) : IMetadataEvent;
 
 /// <summary>Event: replaces a user's SCRAM credentials.</summary>
 /// <param name="Credentials">Empty: the user is deleted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UserConfigured(string Name, ScramCredential[] Credentials) : IMetadataEvent;
+internal sealed record UserConfigured(string Name, ScramCredential[] Credentials) : IMetadataEvent;
 
 /// <summary>Event: ACLs were added or removed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AccessChanged(AccessRule[] Added, AccessRule[] Removed) : IMetadataEvent;
+internal sealed record AccessChanged(AccessRule[] Added, AccessRule[] Removed) : IMetadataEvent;
 
 /// <summary>Event: producer ids below <paramref name="End"/> may have been allocated.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProducerIdsReserved(long End) : IMetadataEvent;
+internal sealed record ProducerIdsReserved(long End) : IMetadataEvent;
 
 /// <summary>The metadata state in a snapshot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredCluster(
+internal sealed record StoredCluster(
     Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1,
     Guid[]? GivenUpFolders = null,
     Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null,
@@ -200,8 +173,7 @@ public sealed record StoredCluster(
 }
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged Status, NodeThrottle? Throttle = null)
+internal sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged Status, NodeThrottle? Throttle = null)
 {
     [JsonPropertyName("Process")]
     [JsonInclude]
@@ -217,8 +189,7 @@ public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged S
 /// <param name="Lagging">The partitions with replicas outside the ISR; null if none.</param>
 /// <param name="PlacedOn">The manual placement of each partition, or empty. Null if no partition has one.</param>
 /// <param name="Moved">The partitions whose replica set has changed since creation; null if none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredTopic(
+internal sealed record StoredTopic(
     TopicCreated Topic, int[] Leaders, int[] Epochs, StartedMove[] Moves, int[]? Placed = null, LaggingReplicas[]? Lagging = null,
     int[][]? PlacedOn = null, int[]? Moved = null)
 {

@@ -1,8 +1,7 @@
 namespace ActorBroker.Cluster;
 
 /// <summary>The rates that an operator can throttle on a running node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ThrottledRate
+internal enum ThrottledRate
 {
     /// <summary>Reassignment traffic that the node sends.</summary>
     Leader,
@@ -15,8 +14,7 @@ public enum ThrottledRate
 }
 
 /// <summary>Reassignment rate limits in bytes per second; null: the node's settings apply.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeThrottle(long? Leader = null, long? Follower = null, long? Folders = null)
+internal sealed record NodeThrottle(long? Leader = null, long? Follower = null, long? Folders = null)
 {
     public static readonly NodeThrottle None = new();
 
@@ -40,5 +38,4 @@ public sealed record NodeThrottle(long? Leader = null, long? Follower = null, lo
 }
 
 /// <summary>Sets one rate limit; null removes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RateChange(ThrottledRate Rate, long? BytesPerSecond);
+internal sealed record RateChange(ThrottledRate Rate, long? BytesPerSecond);

@@ -41,8 +41,7 @@ internal enum PlacementKind
 /// If every entry is <see cref="NodeId.None"/>, only the length counts: it is a replication factor that is not reached yet.</param>
 /// <param name="OutOfSync">The replicas outside the ISR; null if none (see <see cref="ClusterImage.IsInSync"/>). If it includes the leader,
 /// see <see cref="IsLeaderless"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionImage(
+internal sealed record PartitionImage(
     int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null,
     NodeId[]? OutOfSync = null)
 {

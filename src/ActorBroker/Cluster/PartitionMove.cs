@@ -24,8 +24,7 @@ internal enum MoveKind
 /// cannot end it.</param>
 /// <param name="From">The node that loses its replica; <see cref="NodeId.None"/> if a replica is only added.</param>
 /// <param name="To">The node that gains a replica; <see cref="NodeId.None"/> if a replica is only removed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionMove(long Number, NodeId From, NodeId To)
+internal sealed record PartitionMove(long Number, NodeId From, NodeId To)
 {
     /// <inheritdoc cref="MoveKind.Cleanup"/>
     public bool IsWithdrawal => Number < 0;

@@ -6,8 +6,7 @@ namespace ActorBroker.Cluster;
 /// <param name="Adding">Nodes that gain a replica.</param>
 /// <param name="Removing">Nodes that lose their replica.</param>
 /// <param name="Missing">Further replicas whose nodes are not chosen yet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<NodeId> Removing, int Missing)
+internal sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<NodeId> Removing, int Missing)
 {
     /// <returns>Null if nothing is left to do, or the partition waits for an offline node.</returns>
     public static Reassignment? Of(ClusterImage image, PartitionImage partition)

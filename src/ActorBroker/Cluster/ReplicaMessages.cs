@@ -7,8 +7,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Event from a replica to its node, which reports it to the metadata leader: the replica's records are gone. Repeated until the
 /// metadata shows it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaLost(TopicPartition Partition, Guid TopicId)
+internal sealed record ReplicaLost(TopicPartition Partition, Guid TopicId)
 {
     /// <summary>The replica has no Raft state with which it could rejoin its group, so a reassignment must replace it.</summary>
     internal bool NeedsRebuild { get; init; } = true;
@@ -27,8 +26,7 @@ public sealed record ReplicaLost(TopicPartition Partition, Guid TopicId)
 /// A follower that is neither out of sync nor confirmed keeps the status that the metadata has.</summary>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="OutOfSync">Followers that lag. All replicas, the leader included, if the partition has no leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FollowersLag(TopicPartition Partition, Guid TopicId, LeaderEpoch Epoch, ImmutableArray<NodeId> OutOfSync)
+internal sealed record FollowersLag(TopicPartition Partition, Guid TopicId, LeaderEpoch Epoch, ImmutableArray<NodeId> OutOfSync)
 {
     /// <summary>Followers that have shown that they hold every committed record. Each confirmation is valid only for the node-to-node
     /// session that <see cref="Peers"/> records for that follower.</summary>

@@ -10,8 +10,7 @@ namespace ActorBroker.Cluster;
 /// <summary>Serializes metadata events, metadata snapshots and the Raft state of replicas as JSON. Each manifest names a type and its
 /// format version.</summary>
 /// <remarks>Only the manifests listed here are read: no type is ever loaded by a name found in a file.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class StateSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Manifest of a <see cref="StoredCluster"/>.</summary>
     public const string SnapshotManifest = "controller-snapshot-2";

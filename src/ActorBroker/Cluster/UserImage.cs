@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Cluster;
 
 /// <summary>A user that can authenticate with a password on any node.</summary>
 /// <param name="Credentials">One for each mechanism; at least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Credentials)
+internal sealed record UserImage(string Name, ImmutableArray<ScramCredential> Credentials)
 {
     private const int NameLengthMax = 255;
 

@@ -4,8 +4,7 @@ namespace ActorBroker.Configuration;
 
 /// <summary>The size limit of an Akka.Remote message. A message above the sender's frame limit is logged and dropped without a reply. One
 /// above the receiver's limit breaks the connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemoteFrame
+internal static class RemoteFrame
 {
     public const string Key = "akka.remote.dot-netty.tcp.maximum-frame-size";
 

@@ -11,7 +11,7 @@ namespace ActorBroker.Controller;
 /// <param name="LeaveTimeout">The longest time that a stopping node waits for another node to replace it as a voter of the metadata
 /// quorum.</param>
 /// <param name="RecordsPerSnapshot">The number of metadata log records between snapshots.</param>
-public sealed record ClusterLimits(
+internal sealed record ClusterLimits(
     int MovesMax, int MovesPerNodeMax, TimeSpan BalanceDelay, TimeSpan MoveTimeout, TimeSpan MoveRetryDelay, TimeSpan ReplaceDelay,
     TimeSpan LeaveTimeout, int RecordsPerSnapshot)
 {

@@ -22,8 +22,7 @@ namespace ActorBroker.Controller;
 /// <see cref="RaftCoding"/>.</summary>
 /// <remarks><code>jsonBytes int32, little endian | JSON | records</code>
 /// Only the manifests listed here are read: no type is ever chosen by a name that came from the network.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ControllerSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class ControllerSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly Dictionary<string, Type> Types = new(StringComparer.Ordinal)
     {

@@ -5,16 +5,13 @@ namespace ActorBroker.Coordination;
 /// <summary>Command to a <see cref="CoordinatorsActor"/>: find the coordinator for a key, creating the internal topic if needed. The reply
 /// is <see cref="CoordinatorReady"/> or <see cref="CoordinatorMissing"/>.</summary>
 /// <param name="Key">A group's id, or a transactional id.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PrepareCoordinator(RequestId Id, string Key);
+internal sealed record PrepareCoordinator(RequestId Id, string Key);
 
 /// <summary>Reply: the node that coordinates the key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CoordinatorReady(RequestId Id, NodeId Coordinator) : IReply;
+internal sealed record CoordinatorReady(RequestId Id, NodeId Coordinator) : IReply;
 
 /// <summary>Reply: no coordinator is available for the key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CoordinatorMissing(RequestId Id, string Reason) : IReply;
+internal sealed record CoordinatorMissing(RequestId Id, string Reason) : IReply;
 
 /// <summary>Command to a coordinator: its partition's leadership has changed; reject pending requests and stop.</summary>
 internal sealed record Resign;

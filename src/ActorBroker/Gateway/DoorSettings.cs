@@ -1,11 +1,11 @@
 using ActorBroker.Messages.Configuration;
 
-namespace ActorBroker.Sessions.Door;
+namespace ActorBroker.Gateway;
 
 /// <summary>The Akka gateway's settings, broker.gateway.*. reference.conf documents them and has the defaults. "Door" is the gateway's name
 /// in the public API.</summary>
 /// <param name="User">The user whose permissions apply to all gateway clients.</param>
-public sealed record DoorSettings(
+internal sealed record DoorSettings(
     bool IsEnabled, string User, int RequestsMax, int ReadBytesMax, TimeSpan ReadWaitMax, TimeSpan RequestTimeout)
 {
     public static DoorSettings Read(SettingsReader at)

@@ -12,7 +12,6 @@ using ActorBroker.Partitions;
 using ActorBroker.Partitions.Keys;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Door;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Topics;
 using ActorBroker.Validation;

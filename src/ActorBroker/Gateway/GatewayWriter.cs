@@ -5,7 +5,6 @@ using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Door;
 using ActorBroker.Validation;
 using Akka.Actor;
 

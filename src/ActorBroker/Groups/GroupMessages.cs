@@ -7,8 +7,7 @@ using ActorBroker.Partitions;
 namespace ActorBroker.Groups;
 
 /// <summary>Command about one consumer group, for the coordinator whose partition of <c>__consumer_offsets</c> holds the group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGroupCommand
+internal interface IGroupCommand
 {
     RequestId Id { get; }
 
@@ -16,8 +15,7 @@ public interface IGroupCommand
 }
 
 /// <summary>The errors of group commands, named after Kafka's error codes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GroupError
+internal enum GroupError
 {
     None,
     CoordinatorLoading,
@@ -68,16 +66,14 @@ internal sealed record StartAllCoordinators;
 
 /// <summary>An assignment protocol that a member supports, with the member's metadata for it.</summary>
 /// <param name="Metadata">Opaque to the coordinator.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupProtocol(string Name, byte[] Metadata);
+internal sealed record GroupProtocol(string Name, byte[] Metadata);
 
 /// <summary>Command: become, or stay, a member. Answered by <see cref="JoinedGroup"/>, perhaps only when the others have
 /// rejoined.</summary>
 /// <param name="MemberId">Empty for a new member.</param>
 /// <param name="MustKnowMemberId">A new member first gets an id and joins again with it (KIP-394).</param>
 /// <param name="CanSkipAssignment">It understands <see cref="JoinedGroup.SkipAssignment"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinGroup(
+internal sealed record JoinGroup(
     RequestId Id,
     string GroupId,
     string MemberId,
@@ -96,14 +92,12 @@ public sealed record JoinGroup(
 }
 
 /// <summary>A member as the leader of its group sees it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinedMember(string MemberId, string? InstanceId, byte[] Metadata);
+internal sealed record JoinedMember(string MemberId, string? InstanceId, byte[] Metadata);
 
 /// <summary>Reply to <see cref="JoinGroup"/>.</summary>
 /// <param name="Members">All members for the leader, nothing for the others.</param>
 /// <param name="SkipAssignment">The leader must not compute a new assignment (KIP-814).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinedGroup(
+internal sealed record JoinedGroup(
     RequestId Id,
     GroupError Error,
     int Generation,
@@ -118,8 +112,7 @@ public sealed record JoinedGroup(
 }
 
 /// <summary>Command: get this generation's assignment, which the leader submits. Answered by <see cref="SyncedGroup"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SyncGroup(
+internal sealed record SyncGroup(
     RequestId Id,
     string GroupId,
     int Generation,
@@ -130,44 +123,37 @@ public sealed record SyncGroup(
     ImmutableDictionary<string, byte[]> Assignments) : IGroupCommand;
 
 /// <summary>Reply to <see cref="SyncGroup"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SyncedGroup(RequestId Id, GroupError Error, string? ProtocolType, string? ProtocolName, byte[] Assignment) : IReply
+internal sealed record SyncedGroup(RequestId Id, GroupError Error, string? ProtocolType, string? ProtocolName, byte[] Assignment) : IReply
 {
     public static SyncedGroup Refused(RequestId id, GroupError error) => new(id, error, null, null, []);
 }
 
 /// <summary>Command: a classic member's heartbeat. Answered by <see cref="GroupAnswered"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
+internal sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
 {
     /// <summary>The client's address and port; null if unknown.</summary>
     public string? ClientHost { get; init; }
 }
 
 /// <summary>A reply that has only an error code.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
+internal sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
 
 /// <summary>A member that leaves; a static one may be named by its instance id alone.</summary>
 /// <param name="Reason">The client's reason for leaving (KIP-800), or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
+internal sealed record LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
 
 /// <summary>Command: these members leave. Answered by <see cref="LeftGroup"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveGroup(RequestId Id, string GroupId, ImmutableArray<LeavingMember> Members) : IGroupCommand;
+internal sealed record LeaveGroup(RequestId Id, string GroupId, ImmutableArray<LeavingMember> Members) : IGroupCommand;
 
 /// <summary>Reply to <see cref="LeaveGroup"/>: one result per member, in the order of the command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<GroupError> Members) : IReply;
+internal sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<GroupError> Members) : IReply;
 
 /// <summary>A group's committed offset for one partition.</summary>
 /// <param name="Epoch">The leader epoch of the last consumed record, or <see cref="LeaderEpoch.None"/>.</param>
 /// <param name="CommittedAt">Milliseconds since 1970, UTC.</param>
 /// <param name="ExpiresAt">The expiry time that the client requested, in the same unit; −1 for the broker's retention.</param>
 /// <param name="TopicId">Set by the coordinator, so that the offset does not apply to a recreated topic.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommittedOffset(
+internal sealed record CommittedOffset(
     Offset Offset, LeaderEpoch Epoch, string Metadata, long CommittedAt, long ExpiresAt = -1, Guid TopicId = default)
 {
     /// <param name="topic">The current topic with that name, or null.</param>
@@ -183,8 +169,7 @@ public sealed record CommittedOffset(
 
 /// <summary>Command: commit these offsets. Answered by <see cref="OffsetsCommitted"/> once they are stored.</summary>
 /// <param name="Generation">−1: not a member (a consumer without a group protocol, or a tool).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommitOffsets(
+internal sealed record CommitOffsets(
     RequestId Id,
     string GroupId,
     int Generation,
@@ -203,15 +188,13 @@ public sealed record CommitOffsets(
 }
 
 /// <summary>Reply to <see cref="CommitOffsets"/>: one result per partition, in the order of the command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetsCommitted(RequestId Id, ImmutableArray<GroupError> Outcomes) : IReply;
+internal sealed record OffsetsCommitted(RequestId Id, ImmutableArray<GroupError> Outcomes) : IReply;
 
 /// <summary>Command: fetch the group's committed offsets. Answered by <see cref="OffsetsFetched"/>.</summary>
 /// <param name="Partitions">Null for all partitions.</param>
 /// <param name="MemberId">Empty if the request has no member ID.</param>
 /// <param name="MemberEpoch">The epoch of a KIP-848 member, or −1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchOffsets(
+internal sealed record FetchOffsets(
     RequestId Id, string GroupId, ImmutableArray<TopicPartition>? Partitions, string MemberId = "", int MemberEpoch = -1) : IGroupCommand
 {
     /// <summary>Reports offsets with a pending transactional commit as unstable (KIP-447).</summary>
@@ -219,8 +202,7 @@ public sealed record FetchOffsets(
 }
 
 /// <summary>Reply to <see cref="FetchOffsets"/>. The offset is null for a partition without a committed offset.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetsFetched(
+internal sealed record OffsetsFetched(
     RequestId Id, GroupError Error, ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : IReply
 {
     /// <summary>The partitions with a pending transactional commit.</summary>
@@ -229,36 +211,29 @@ public sealed record OffsetsFetched(
 
 /// <summary>Command: delete the committed offsets of partitions that no member is subscribed to. Answered by
 /// <see cref="OffsetsCommitted"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
+internal sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
 
 /// <summary>Command: delete an empty group. Answered by <see cref="GroupAnswered"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteGroup(RequestId Id, string GroupId) : IGroupCommand;
+internal sealed record DeleteGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>Command: describe a group. Answered by <see cref="GroupDescribed"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DescribeGroup(RequestId Id, string GroupId) : IGroupCommand;
+internal sealed record DescribeGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>A member as tools see it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DescribedMember(
+internal sealed record DescribedMember(
     string MemberId, string? InstanceId, string ClientId, string ClientHost, byte[] Metadata, byte[] Assignment);
 
 /// <summary>Reply to <see cref="DescribeGroup"/>; an unknown group is described as dead.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupDescribed(
+internal sealed record GroupDescribed(
     RequestId Id, GroupError Error, string State, string ProtocolType, string ProtocolName, ImmutableArray<DescribedMember> Members)
         : IReply;
 
 /// <summary>Command to <see cref="GroupsActor"/>: list the groups on this node. Answered by <see cref="GroupsListed"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListGroups(RequestId Id);
+internal sealed record ListGroups(RequestId Id);
 
 /// <summary>A group in a list.</summary>
 /// <param name="IsClassic">False for a group that does not use the classic rebalance protocol.</param>
 public sealed record ListedGroup(string GroupId, string ProtocolType, string State, bool IsClassic = true);
 
 /// <summary>Reply to <see cref="ListGroups"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupsListed(RequestId Id, GroupError Error, ImmutableArray<ListedGroup> Groups) : IReply;
+internal sealed record GroupsListed(RequestId Id, GroupError Error, ImmutableArray<ListedGroup> Groups) : IReply;

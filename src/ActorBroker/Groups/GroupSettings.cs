@@ -7,7 +7,7 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Groups;
 
 /// <summary>broker.groups.* – documented in reference.conf, where the defaults are.</summary>
-public sealed record GroupSettings(
+internal sealed record GroupSettings(
     int OffsetsPartitions,
     int OffsetMetadataBytesMax,
     TimeSpan InitialRebalanceDelay,

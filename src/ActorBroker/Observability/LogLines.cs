@@ -6,8 +6,7 @@ namespace ActorBroker.Observability;
 /// <summary>Writes the log to standard output in a readable format:
 /// <code>2026-01-31T12:00:00.123Z INFO  controller  Node 1 leads the metadata, epoch 1</code></summary>
 /// <remarks>Named by <c>akka.stdout-logger-class</c>. Continuation lines are indented, so that a client cannot forge a log line.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class LogLines : MinimalLogger
+internal class LogLines : MinimalLogger
 {
     protected override void Log(object message)
     {

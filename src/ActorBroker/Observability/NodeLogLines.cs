@@ -7,8 +7,7 @@ namespace ActorBroker.Observability;
 /// <summary>A node's log for operators. It omits Akka's info messages, and its warnings about unreachable nodes (<c>ClusterWatchActor</c>
 /// reports them once), connections closed at shutdown, and a port in use (the start fails with a clearer error). With <c>akka.loglevel =
 /// DEBUG</c> nothing is omitted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class NodeLogLines : LogLines
+internal sealed partial class NodeLogLines : LogLines
 {
     /// <summary>Akka's error for bytes that it cannot read, which <c>IncompatiblePeerActor</c> reports with their origin.</summary>
     internal const string UndecodableMessage = "Error while decoding incoming Akka PDU";

@@ -5,7 +5,7 @@ namespace ActorBroker.Partitions;
 /// <summary>broker.storage.compaction-* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="BytesPerSecond">The limit of compaction's read rate.</param>
 /// <param name="KeysMax">The capacity of compaction's key map.</param>
-public sealed record CleanerSettings(long BytesPerSecond, int KeysMax)
+internal sealed record CleanerSettings(long BytesPerSecond, int KeysMax)
 {
     private const int BytesPerKey = 32;
 

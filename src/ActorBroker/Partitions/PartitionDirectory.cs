@@ -12,8 +12,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions;
 
 /// <summary>A replica's role in its partition.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PartitionRole
+internal enum PartitionRole
 {
     /// <summary>Takes records and serves clients.</summary>
     Leader,
@@ -27,8 +26,7 @@ public enum PartitionRole
 /// <param name="Settings">The topic's settings in force, for checks before an append.</param>
 /// <param name="Fenced">Why the partition has failed; null if it is healthy.</param>
 /// <param name="IsReadable">It serves reads although it has failed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionRoute(
+internal sealed record PartitionRoute(
     IActorRef Actor, PartitionRole Role, LeaderEpoch Epoch, Guid TopicId, TopicSettings Settings, string? Fenced, bool IsReadable = false)
 {
     /// <summary>The node that leads while this one follows it; <see cref="NodeId.None"/> otherwise.</summary>

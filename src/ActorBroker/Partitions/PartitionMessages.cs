@@ -6,12 +6,10 @@ using ActorBroker.Topics;
 namespace ActorBroker.Partitions;
 
 /// <summary>Message to or from one <see cref="PartitionActor"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPartitionMessage;
+internal interface IPartitionMessage;
 
 /// <summary>How many replicas must have a batch before it is acknowledged.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Acks : sbyte
+internal enum Acks : sbyte
 {
     All = -1,
     None = 0,
@@ -19,8 +17,7 @@ public enum Acks : sbyte
 }
 
 /// <summary>Why an append was refused. These are expected errors; bugs throw exceptions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AppendError
+internal enum AppendError
 {
     NotLeader,
     TooFewInSync,
@@ -45,8 +42,7 @@ public enum AppendError
 }
 
 /// <summary>Why a read returned nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FetchError
+internal enum FetchError
 {
     NotLeader,
     OffsetOutOfRange,
@@ -68,8 +64,7 @@ public enum FetchError
 /// <summary>Command: append one validated batch to the log. Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for
 /// <see cref="Acks.None"/>.</summary>
 /// <param name="Batch">Ownership passes to the receiver, which disposes it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartitionMessage
+internal sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartitionMessage
 {
     /// <summary>The only epoch in which it may be written; <see cref="LeaderEpoch.None"/>: in any.</summary>
     public LeaderEpoch CurrentEpoch { get; init; } = LeaderEpoch.None;
@@ -100,16 +95,14 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
 
 /// <summary>Reply: the batch has the offsets from <paramref name="BaseOffset"/> on.</summary>
 /// <param name="LogAppendTime">Milliseconds since 1970 where the topic uses the broker's clock, otherwise −1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTime, Offset LogStart) : IPartitionMessage, IReply
+internal sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTime, Offset LogStart) : IPartitionMessage, IReply
 {
     /// <summary>Nothing was written: the log already has this batch or marker, or a later marker of the same producer.</summary>
     internal bool IsDuplicate { get; init; }
 }
 
 /// <summary>Reply: the batch is not acknowledged.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogStart) : IPartitionMessage, IReply
+internal sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogStart) : IPartitionMessage, IReply
 {
     /// <summary>With <see cref="AppendError.TimedOut"/>: the batch is in the log, but the ISR then fell below its minimum.</summary>
     internal bool IsUnderReplicated { get; init; }
@@ -122,8 +115,7 @@ public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogSt
 /// <param name="BytesMin">0: reply at once. Otherwise the fetch is parked until this many bytes are available, or
 /// <see cref="CompleteFetch"/> arrives.</param>
 /// <param name="CurrentEpoch">The client's current leader epoch; <see cref="LeaderEpoch.None"/>: not checked.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
+internal sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>Its consumer got <see cref="FetchParked"/> while the partition was passivated.</summary>
     internal bool WasParked { get; init; }
@@ -166,8 +158,7 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 /// <summary>Interim reply: the fetch is parked, with <paramref name="Available"/> bytes available. Repeated as that grows to the minimum,
 /// and when the offsets change while nothing is available.</summary>
 /// <param name="IsShortOfMemory">Enough data is available, but no memory to read it (<see cref="Fetch.Memory"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false)
+internal sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false)
     : IPartitionMessage, IReply
 {
     /// <summary>The last stable offset.</summary>
@@ -176,22 +167,19 @@ public sealed record FetchParked(RequestId Id, long Available, Offset HighWaterm
 
 /// <summary>Command: complete the parked fetch with the available data. No effect if it has already completed.</summary>
 /// <param name="BytesMax">As in <see cref="Fetch"/>, if it is less.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage
+internal sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage
 {
     /// <inheritdoc cref="Fetch.IsLimitHard"/>
     internal bool IsLimitHard { get; init; }
 }
 
 /// <summary>Command: drop the parked fetch without a reply. No effect if it has already completed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AbandonFetch(RequestId Id) : IPartitionMessage;
+internal sealed record AbandonFetch(RequestId Id) : IPartitionMessage;
 
 /// <summary>Reply: whole batches, or none.</summary>
 /// <param name="Batches">Ownership passes to the receiver, which disposes it; null if nothing was read.</param>
 /// <param name="Next">The next fetch offset.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage,
+internal sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage,
     IReply
 {
     /// <summary>The preferred read replica; <see cref="NodeId.None"/>: keep fetching from this node.</summary>
@@ -208,12 +196,10 @@ public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Off
 }
 
 /// <summary>Reply: nothing was read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchRefused(RequestId Id, FetchError Error, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply;
+internal sealed record FetchRefused(RequestId Id, FetchError Error, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>What a <see cref="FindOffset"/> looks for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OffsetQuestion
+internal enum OffsetQuestion
 {
     /// <summary>The high watermark.</summary>
     Latest,
@@ -239,8 +225,7 @@ public enum OffsetQuestion
 
 /// <summary>Command: find an offset. Answered by <see cref="OffsetFound"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="Timestamp">Milliseconds since 1970, for <see cref="OffsetQuestion.AtTimestamp"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
+internal sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>The <c>read_committed</c> isolation level: the search ends at the last stable offset.</summary>
     public bool IsCommittedOnly { get; init; }
@@ -251,51 +236,40 @@ public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Time
 
 /// <summary>Reply: the offset, or <see cref="Offset.None"/> when no record fits.</summary>
 /// <param name="Timestamp">The record's timestamp; −1 unless the lookup was by timestamp.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetFound(RequestId Id, Offset Offset, long Timestamp, LeaderEpoch Epoch) : IPartitionMessage, IReply;
+internal sealed record OffsetFound(RequestId Id, Offset Offset, long Timestamp, LeaderEpoch Epoch) : IPartitionMessage, IReply;
 
 /// <summary>Command: get the log's size, without activating a passivated partition. Answered by <see cref="LogMeasured"/> or
 /// <see cref="FetchRefused"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeasureLog(RequestId Id) : IPartitionMessage;
+internal sealed record MeasureLog(RequestId Id) : IPartitionMessage;
 
 /// <summary>Reply: the total size of the log's segments.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogMeasured(RequestId Id, long Bytes) : IPartitionMessage, IReply;
+internal sealed record LogMeasured(RequestId Id, long Bytes) : IPartitionMessage, IReply;
 
 /// <summary>Command: find the end offset of a leader epoch (KIP-101, KIP-320). Answered by <see cref="EpochEndFound"/> or
 /// <see cref="FetchRefused"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch CurrentEpoch) : IPartitionMessage;
+internal sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch CurrentEpoch) : IPartitionMessage;
 
 /// <summary>Reply: the largest epoch not above the one asked for, and the first offset after it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochEndFound(RequestId Id, EpochEnd End) : IPartitionMessage, IReply;
+internal sealed record EpochEndFound(RequestId Id, EpochEnd End) : IPartitionMessage, IReply;
 
 /// <summary>Command: delete the records before an offset. Answered by <see cref="RecordsDeleted"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="Before">The new log start; <see cref="Offset.None"/>: the high watermark.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteRecords(RequestId Id, Offset Before) : IPartitionMessage;
+internal sealed record DeleteRecords(RequestId Id, Offset Before) : IPartitionMessage;
 
 /// <summary>Reply: the new log start. It is below the requested offset if a delayed record is still pending there.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordsDeleted(RequestId Id, Offset LogStart) : IPartitionMessage, IReply;
+internal sealed record RecordsDeleted(RequestId Id, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>Command: delete the segments that retention no longer keeps. No reply.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ApplyRetention : IPartitionMessage;
+internal sealed record ApplyRetention : IPartitionMessage;
 
 /// <summary>Command: use these settings from now on. Not answered.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Reconfigure(TopicSettings Settings) : IPartitionMessage;
+internal sealed record Reconfigure(TopicSettings Settings) : IPartitionMessage;
 
 /// <summary>Command: flush, mark the log as cleanly closed and stop. Answered by the actor's termination.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClosePartition : IPartitionMessage;
+internal sealed record ClosePartition : IPartitionMessage;
 
 /// <summary>Command: stop and delete all data. Answered by the actor's termination.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeletePartition : IPartitionMessage;
+internal sealed record DeletePartition : IPartitionMessage;
 
 /// <summary>Tick: write the batches that are buffered in memory to the log.</summary>
 internal sealed record DrainTick

@@ -8,7 +8,7 @@ namespace ActorBroker.Partitions;
 /// <param name="OpeningMax">The limit of partitions that open or delete their files at once.</param>
 /// <param name="IdleTimeout">A partition that is idle for this long is passivated; null disables passivation.</param>
 /// <param name="AwakeMax">Above this many active partitions, idle ones are passivated sooner.</param>
-public sealed record PartitionSettings(
+internal sealed record PartitionSettings(
     int AppendsPendingMax,
     int WriteBytesMax,
     int ParkedFetchesMax,

@@ -6,8 +6,7 @@ namespace ActorBroker.Partitions;
 /// <summary>The transaction that a batch belongs to, according to its producer.</summary>
 /// <param name="TransactionalId">Determines the coordinator.</param>
 /// <param name="MayJoin">The broker adds the partition to the transaction implicitly (transaction protocol version 2, KIP-890).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BatchTransaction(string TransactionalId, long ProducerId, short ProducerEpoch, bool MayJoin);
+internal sealed record BatchTransaction(string TransactionalId, long ProducerId, short ProducerEpoch, bool MayJoin);
 
 /// <summary>Command from a coordinator: write a transaction marker. Answered by <see cref="Appended"/>, also for a duplicate, or by
 /// <see cref="AppendRefused"/>.</summary>

@@ -3,5 +3,4 @@ namespace ActorBroker.Replication;
 /// <summary>Event in a partition's hard state: the replica has promised to accept no more records, so that another node can take
 /// over. The next <see cref="TermStarted"/> ends the promise, after the reassignment is cancelled.</summary>
 /// <param name="Move">The reassignment's number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandedOver(long Move) : IStored;
+internal sealed record HandedOver(long Move) : IStored;

@@ -1,5 +1,4 @@
 namespace ActorBroker.Replication;
 
 /// <summary>An event that holds an actor's complete hard state, and supersedes all earlier events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IWholeState : IStored;
+internal interface IWholeState : IStored;

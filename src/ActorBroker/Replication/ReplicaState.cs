@@ -9,8 +9,7 @@ namespace ActorBroker.Replication;
 /// <param name="Boot">The machine's boot id at the time of writing; see <see cref="Log.Files.ILogFiles.Boot"/>. Null if unknown or not
 /// needed.</param>
 /// <param name="Power">Null if the replica has had no power loss.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaState(
+internal sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint,
     StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
@@ -66,8 +65,7 @@ public sealed record ReplicaState(
 }
 
 /// <summary>A <see cref="ReplicaId"/> on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredReplica(int Node, int Incarnation)
+internal sealed record StoredReplica(int Node, int Incarnation)
 {
     public static StoredReplica Of(ReplicaId replica) => new(replica.Node, replica.Incarnation);
 
@@ -75,8 +73,7 @@ public sealed record StoredReplica(int Node, int Incarnation)
 }
 
 /// <summary>A <see cref="MembershipAt"/> on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Voters, StoredReplica[] Learners)
+internal sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Voters, StoredReplica[] Learners)
 {
     public static StoredMembership Of(MembershipAt at) => new(
         at.Offset, at.Epoch, [.. at.Membership.Voters.Select(StoredReplica.Of)], [.. at.Membership.Learners.Select(StoredReplica.Of)]);
@@ -86,8 +83,7 @@ public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Vo
 }
 
 /// <summary>A <see cref="StartOverPoint"/> on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredStartOver(long StartOffset, StoredMembership Membership)
+internal sealed record StoredStartOver(long StartOffset, StoredMembership Membership)
 {
     [JsonPropertyName("ControlsBefore")]
     [JsonInclude]
@@ -101,8 +97,7 @@ public sealed record StoredStartOver(long StartOffset, StoredMembership Membersh
 }
 
 /// <summary>A <see cref="PowerLoss"/> on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredPowerLoss(int Cuts, bool MayLackTail, int Epoch)
+internal sealed record StoredPowerLoss(int Cuts, bool MayLackTail, int Epoch)
 {
     public static StoredPowerLoss Of(PowerLoss power) => new(power.Cuts, power.MayLackTail, power.Epoch);
 

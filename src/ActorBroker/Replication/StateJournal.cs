@@ -14,8 +14,7 @@ namespace ActorBroker.Replication;
 /// acknowledged, and queued events share one write and flush.</summary>
 /// <remarks>It does its I/O inline, on a dedicated dispatcher. The base class calls from any thread, so calls become messages to this
 /// actor. A failure affects only the waiting callers: the circuit breaker never opens, see reference.conf.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateJournal : AsyncWriteJournal
+internal sealed class StateJournal : AsyncWriteJournal
 {
     private readonly NodeStorage _storage = NodeStorage.Of(Context.System);
     private readonly Akka.Serialization.Serialization _serialization = Context.System.Serialization;

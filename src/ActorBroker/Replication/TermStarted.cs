@@ -4,8 +4,7 @@ namespace ActorBroker.Replication;
 
 /// <summary>The hard state of a single replica: its current term and vote. Durable before the replica acts on it (Raft §5).</summary>
 /// <param name="Term">The leader epoch of batches appended in it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TermStarted(int Term, int VotedFor) : IWholeState
+internal sealed record TermStarted(int Term, int VotedFor) : IWholeState
 {
     /// <summary>The machine's boot ID when the log was opened for this term; null if it is unknown.</summary>
     [JsonPropertyName("Boot")]

@@ -7,8 +7,7 @@ namespace ActorBroker.Security;
 
 /// <summary>Akka.NET's serializer for miscellaneous messages, restricted to actor identification and heartbeats. The other messages can
 /// instantiate exceptions by name or stop actors.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string Identify = "ID", ActorIdentity = "AID", ActorRef = "AR", Heartbeat = "RWHB", HeartbeatResponse = "RWHR";
     private readonly MiscMessageSerializer _akka = new(system);

@@ -8,8 +8,7 @@ namespace ActorBroker.Security;
 
 /// <summary>Akka.NET's serializer of system messages, restricted to DeathWatch messages. The other system messages create, restart and stop
 /// actors.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serializer(system)
+internal sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private readonly SystemMessageSerializer _akka = new(system);
 

@@ -8,8 +8,7 @@ namespace ActorBroker.Security;
 /// <summary>Replaces Akka.NET's serializers that instantiate types by a name from the network, which would let any host create any type. It
 /// rejects every message.</summary>
 /// <param name="settings"><c>identifier</c> is the ID of the replaced serializer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RefusingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
+internal sealed class RefusingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {
     public override int Identifier { get; } = settings.GetInt("identifier");
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 
@@ -11,7 +10,7 @@ namespace ActorBroker.Security;
 /// <summary>broker.security.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="Tls">Null: the node has no certificate.</param>
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
-public sealed record SecuritySettings(
+internal sealed record SecuritySettings(
     TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
 {
     /// <summary>Maps the name that <see cref="CertificateUser"/> selects to a user name.</summary>

@@ -4,7 +4,7 @@ namespace ActorBroker.Sessions;
 
 /// <summary>broker.kafka.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="Listeners">The unnamed default listener comes first.</param>
-public sealed record KafkaSettings(
+internal sealed record KafkaSettings(
     IReadOnlyList<ListenerSettings> Listeners,
     int ConnectionsMax,
     int? ConnectionsPerAddressMax,

@@ -1,7 +1,7 @@
 namespace ActorBroker.Sessions;
 
 /// <summary>A listener's security.protocol.</summary>
-public enum ListenerProtocol
+internal enum ListenerProtocol
 {
     Plaintext,
 

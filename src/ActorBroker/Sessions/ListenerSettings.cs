@@ -10,7 +10,7 @@ namespace ActorBroker.Sessions;
 /// <param name="Port">0: any free one.</param>
 /// <param name="AdvertisedHost">If null, the bind address, or the machine's name for a wildcard address.</param>
 /// <param name="AdvertisedPort">If 0, the bound port.</param>
-public sealed record ListenerSettings(string Name, string Host, int Port, string? AdvertisedHost, int AdvertisedPort)
+internal sealed record ListenerSettings(string Name, string Host, int Port, string? AdvertisedHost, int AdvertisedPort)
 {
     private const string Automatic = "auto", Loopback = "127.0.0.1", AllAddresses = "0.0.0.0";
 

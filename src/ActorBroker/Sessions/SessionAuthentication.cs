@@ -3,7 +3,6 @@ using ActorBroker.Cluster;
 using ActorBroker.Kafka;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;

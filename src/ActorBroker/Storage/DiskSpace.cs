@@ -5,8 +5,7 @@ namespace ActorBroker.Storage;
 /// <summary>Tracks whether this node's data disk, and those of the other nodes, have enough free space for producers.</summary>
 /// <remarks>Any thread. <see cref="DiskWatchActor"/> measures the free space periodically. Between measurements, writers subtract the bytes
 /// that they write, because a fast producer can fill the space below the threshold within one check interval.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DiskSpace
+internal sealed class DiskSpace
 {
     private const long Never = long.MinValue;
 

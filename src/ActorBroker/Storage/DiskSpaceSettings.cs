@@ -3,7 +3,7 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Storage;
 
 /// <summary>broker.storage.free-* – documented in reference.conf, where the defaults are.</summary>
-public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, TimeSpan CheckInterval)
+internal sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, TimeSpan CheckInterval)
 {
     /// <summary>False for a temporary data folder, which no node starts on again.</summary>
     internal bool KeepsReserve { get; init; } = true;

@@ -7,8 +7,7 @@ namespace ActorBroker.Storage;
 
 /// <summary>The node's disk, clock and data directory layout. One per actor system.</summary>
 /// <remarks>Any thread.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider clock) : IExtension
+internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider clock) : IExtension
 {
     public ILogFiles Files { get; } = files;
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Topics;
 /// topic.</param>
 /// <param name="Attempts">The number of retries; null for one per delay.</param>
 /// <param name="Backoff">The multiplier for delays after the last listed one.</param>
-public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
+internal sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
 {
     /// <summary>The first metadata version that knows these settings; see <see cref="TopicSetting.Since"/>.</summary>
     public const int Since = 7;

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Topics;
 
 /// <summary>What to do with one setting, as numbered by the protocol (KIP-339).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SettingOperation : sbyte
+internal enum SettingOperation : sbyte
 {
     Set = 0,
 
@@ -20,8 +19,7 @@ public enum SettingOperation : sbyte
 
 /// <summary>A change of one setting of a topic.</summary>
 /// <param name="Value">Lists are comma-separated. Null only for <see cref="SettingOperation.Delete"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SettingChange(string Name, SettingOperation Operation, string? Value)
+internal sealed record SettingChange(string Name, SettingOperation Operation, string? Value)
 {
     /// <summary>Applies changes in order to a topic's overrides. Check the result with <see cref="TopicSettings.Validate"/>.</summary>
     /// <param name="defaults">Supplies the initial value of a list that has no override.</param>

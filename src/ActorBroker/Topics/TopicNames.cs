@@ -1,8 +1,7 @@
 namespace ActorBroker.Topics;
 
 /// <summary>Topic name rules. Names become part of folder names, so these rules also prevent path traversal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopicNames
+internal static class TopicNames
 {
     public const int LengthMax = TopicNameRule.LengthMax;
 

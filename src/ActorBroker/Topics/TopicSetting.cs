@@ -7,8 +7,7 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Topics;
 
 /// <summary>The config types of the DescribeConfigs response.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TopicSettingType : sbyte
+internal enum TopicSettingType : sbyte
 {
     Boolean = 1,
     Text = 2,
@@ -22,8 +21,7 @@ public enum TopicSettingType : sbyte
 /// <param name="Rule">Describes the valid values, for error messages.</param>
 /// <param name="Apply">The settings with this value; null when it cannot be used.</param>
 /// <param name="Show">Formats the effective value.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicSetting(
+internal sealed record TopicSetting(
     string Name, TopicSettingType Type, string Rule, string Documentation, Func<TopicSettings, string, TopicSettings?> Apply,
     Func<TopicSettings, string> Show)
 {

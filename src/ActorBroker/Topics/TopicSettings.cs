@@ -5,7 +5,7 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Topics;
 
 /// <summary>When appended data must be on the disk.</summary>
-public enum FlushPolicy
+internal enum FlushPolicy
 {
     /// <summary>When the operating system writes it.</summary>
     Os,
@@ -19,7 +19,7 @@ public enum FlushPolicy
 
 /// <summary>How old records are removed. With both flags, compaction and retention both apply.</summary>
 [Flags]
-public enum CleanupPolicy
+internal enum CleanupPolicy
 {
     /// <summary>Whole segments are deleted by age or size.</summary>
     Delete = 1,
@@ -34,7 +34,7 @@ public enum CleanupPolicy
 /// <param name="LogAppendTime">True: the broker's clock stamps the records, not the producer's.</param>
 /// <param name="TimestampBeforeMax">How far the producer's times may be behind the broker's clock; null: any.</param>
 /// <param name="TimestampAfterMax">How far they may be ahead.</param>
-public sealed record TopicSettings(
+internal sealed record TopicSettings(
     int SegmentBytes,
     TimeSpan SegmentAge,
     int IndexIntervalBytes,

@@ -1,8 +1,7 @@
 namespace ActorBroker.Transactions;
 
 /// <summary>The errors of transaction commands, named after Kafka's error codes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransactionError
+internal enum TransactionError
 {
     None,
     CoordinatorLoading,

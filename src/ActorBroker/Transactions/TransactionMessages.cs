@@ -4,8 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Transactions;
 
 /// <summary>Command about one transactional id, for the coordinator whose partition of <c>__transaction_state</c> holds it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITransactionCommand
+internal interface ITransactionCommand
 {
     RequestId Id { get; }
 
@@ -15,8 +14,7 @@ public interface ITransactionCommand
 /// <summary>Command: InitProducerId for a transactional producer. Answered by <see cref="ProducerBegun"/>.</summary>
 /// <param name="ProducerId">The producer's current ID, or −1.</param>
 /// <param name="FreshProducerId">A newly allocated producer ID, or −1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BeginProducer(
+internal sealed record BeginProducer(
     RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1)
         : ITransactionCommand
 {
@@ -28,50 +26,41 @@ public sealed record BeginProducer(
 }
 
 /// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: the producer ID and epoch to use next.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
+internal sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
 
 /// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionAnswered"/> once that is
 /// stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddToTransaction(
+internal sealed record AddToTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions)
         : ITransactionCommand;
 
 /// <summary>A reply that has only an error code.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
+internal sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
 
 /// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/> once the markers are written, or after a short
 /// wait.</summary>
 /// <param name="Rises">Bumps the producer epoch (transaction protocol version 2).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FinishTransaction(
+internal sealed record FinishTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1)
         : ITransactionCommand;
 
 /// <summary>Command: describe a transactional ID. Answered by <see cref="TransactionDescribed"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DescribeTransaction(RequestId Id, string TransactionalId) : ITransactionCommand;
+internal sealed record DescribeTransaction(RequestId Id, string TransactionalId) : ITransactionCommand;
 
 /// <summary>Reply to <see cref="DescribeTransaction"/>.</summary>
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionDescribed(
+internal sealed record TransactionDescribed(
     RequestId Id, TransactionError Error, TransactionStatus Status, TimeSpan Timeout, long StartedAt, long ProducerId, short ProducerEpoch,
     ImmutableArray<TopicPartition> Partitions) : IReply;
 
 /// <summary>Command to <see cref="TransactionsActor"/>: list the transactional IDs on this node. Answered by
 /// <see cref="TransactionsListed"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListTransactions(RequestId Id);
+internal sealed record ListTransactions(RequestId Id);
 
 /// <summary>A transactional id in a list.</summary>
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListedTransaction(string TransactionalId, long ProducerId, TransactionStatus Status, long StartedAt);
+internal sealed record ListedTransaction(string TransactionalId, long ProducerId, TransactionStatus Status, long StartedAt);
 
 /// <summary>Reply to <see cref="ListTransactions"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionsListed(RequestId Id, TransactionError Error, ImmutableArray<ListedTransaction> Transactions) : IReply;
+internal sealed record TransactionsListed(RequestId Id, TransactionError Error, ImmutableArray<ListedTransaction> Transactions) : IReply;

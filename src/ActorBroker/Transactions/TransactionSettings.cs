@@ -5,7 +5,7 @@ namespace ActorBroker.Transactions;
 
 /// <summary>broker.transactions.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="IdExpiry">Must exceed any producer's pause: after expiry, a new instance no longer fences the old one.</param>
-public sealed record TransactionSettings(int StatePartitions, TimeSpan TimeoutMax, TimeSpan IdExpiry)
+internal sealed record TransactionSettings(int StatePartitions, TimeSpan TimeoutMax, TimeSpan IdExpiry)
 {
     /// <summary>Null if the cluster's event history is disabled.</summary>
     internal EventRecorder? Events { get; init; }

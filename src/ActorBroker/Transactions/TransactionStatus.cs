@@ -1,8 +1,7 @@
 namespace ActorBroker.Transactions;
 
 /// <summary>The state of a transactional ID's transaction. The values are stored, and match Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransactionStatus : sbyte
+internal enum TransactionStatus : sbyte
 {
     /// <summary>No transaction has begun since InitProducerId.</summary>
     Empty = 0,

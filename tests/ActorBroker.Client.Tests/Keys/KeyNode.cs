@@ -41,7 +41,7 @@ public sealed class KeyNode : IAsyncLifetime
     public static Dictionary<string, string> Configs(params string[] settings) =>
         settings.Select(each => each.Split('=')).ToDictionary(each => each[0], each => each[1]);
 
-    public static BatchWriter Batch(params (string? Key, string? Expected)[] records)
+    internal static BatchWriter Batch(params (string? Key, string? Expected)[] records)
     {
         var batch = new BatchWriter();
         foreach (var (key, expected) in records)
@@ -64,7 +64,7 @@ public sealed class KeyNode : IAsyncLifetime
     }
 
     /// <summary>Sends a batch as any Kafka client would, and retries it after retriable errors.</summary>
-    public Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
+    internal Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
         string topic, int partition, BatchWriter batch, string? transactionalId = null)
     {
         var request = new ProduceRequest

@@ -30,13 +30,13 @@ public sealed class ValidatedNode : IAsyncLifetime
 
     public static byte[] Batch(params byte[]?[] values) => BatchOf(new(), [], values);
 
-    public static byte[] BatchOf(BatchWriter batch, RecordHeader[] headers, params byte[]?[] values)
+    internal static byte[] BatchOf(BatchWriter batch, RecordHeader[] headers, params byte[]?[] values)
     {
         foreach (var value in values) batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "key"u8, value, headers);
         return batch.ToArray();
     }
 
-    public static ProduceRequest Request(string topic, byte[] batch, short acks = -1) => new()
+    internal static ProduceRequest Request(string topic, byte[] batch, short acks = -1) => new()
     {
         Acks = acks,
         TimeoutMs = 60_000,

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Fuzz.Running;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Fuzz.Targets;

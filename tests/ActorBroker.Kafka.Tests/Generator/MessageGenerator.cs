@@ -35,7 +35,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         var baseList = message.Kind switch { "request" => " : IRequest", "response" => " : IResponse", _ => "" };
         var last = message.Versions.Max;
         Line(FormattableString.Invariant($"/// <summary>{message.Name}, versions {message.Versions.Min} to {last}.</summary>"));
-        Line($"public sealed class {message.Name}{baseList}");
+        Line($"internal sealed class {message.Name}{baseList}");
         Open();
         if (message.Key >= 0)
         {

@@ -84,7 +84,7 @@ public sealed class BatchCheckTests
     [InlineData(-1, 0, 0, false, BatchError.None)]
     [InlineData(-1, -1, -1, false, BatchError.None)]
     [InlineData(-1, -1, -1, true, BatchError.BadSequence)]
-    public void A_producer_id_requires_a_sequence_and_a_transaction_requires_a_producer_id(
+    internal void A_producer_id_requires_a_sequence_and_a_transaction_requires_a_producer_id(
         long producerId, short epoch, int sequence, bool isTransactional, BatchError expected)
     {
         var batch = Plain();

@@ -131,7 +131,7 @@ public sealed class BatchReadWriteTests
     [Theory]
     [InlineData(ControlType.Abort)]
     [InlineData(ControlType.Commit)]
-    public void An_end_marker_is_78_bytes_and_says_what_it_ends(ControlType type)
+    internal void An_end_marker_is_78_bytes_and_says_what_it_ends(ControlType type)
     {
         var bytes = ControlRecord.EndMarker(type, producerId: 4_001, producerEpoch: 2, coordinatorEpoch: 5, timestampMs: 1_700_000_000_000);
         BatchView.Stamp(bytes, new Offset(42), new LeaderEpoch(3));

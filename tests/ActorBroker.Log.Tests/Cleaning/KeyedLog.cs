@@ -4,7 +4,7 @@ using ActorBroker.Testing;
 namespace ActorBroker.Log.Tests.Cleaning;
 
 /// <summary>A log of keyed records, with a reference map and the history of all writes.</summary>
-public sealed class KeyedLog
+internal sealed class KeyedLog
 {
     public static readonly CleaningRules AtOnce = new(0, TimeSpan.Zero, null, TimeSpan.FromHours(1), Offset.Zero);
 

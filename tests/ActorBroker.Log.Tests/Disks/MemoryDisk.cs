@@ -7,7 +7,7 @@ namespace ActorBroker.Testing;
 /// <remarks><see cref="ILogFile.Flush"/> makes contents durable, and only <see cref="FlushFolder"/> makes names durable. Name changes reach
 /// the disk in order, as on a journaling file system. All randomness comes from the generator passed to <see cref="Crash"/>.
 /// Thread-safe.</remarks>
-public sealed class MemoryDisk : ILogFiles
+internal sealed class MemoryDisk : ILogFiles
 {
     private readonly Lock _gate = new();
     private readonly List<Fault> _faults = [];

@@ -3,7 +3,7 @@ using ActorBroker.Testing;
 namespace ActorBroker.Log.Tests.Models;
 
 /// <summary>A log and its reference model, a list of batches. Each step changes both, and the checks compare them.</summary>
-public sealed class LogModel
+internal sealed class LogModel
 {
     private readonly LogFixture _fixture = new();
     private readonly Random _random;

@@ -142,7 +142,7 @@ public sealed class TransactionTests
         log.Close();
         _fixture.Crash(CrashKind.LoseUnflushed);
 
-        Assert.NotEmpty(_fixture.Disk.Peek(PathOf(AbortedTransactions.FileName)));
+        Assert.NotEmpty(_fixture.Disk.Peek(PathOf(AbortedIndex.FileName)));
     }
 
     private static byte[] Transactional(long producer, short epoch, int sequence)

@@ -51,7 +51,7 @@ public sealed class DerivedFileTests
     public void Aborted_transactions_that_are_damaged_while_the_log_is_open_are_rebuilt_in_their_file()
     {
         using var log = Written();
-        var (path, expected) = (PathOf(AbortedTransactions.FileName), Results(log));
+        var (path, expected) = (PathOf(AbortedIndex.FileName), Results(log));
         var intact = _fixture.Disk.Contents()[path];
 
         _fixture.Overwrite(path, new byte[intact.Length]);

@@ -72,7 +72,7 @@ public sealed class MetadataStateTests
         }
     }
 
-    public static TheoryData<string, IMetadataEvent> InapplicableEvents()
+    internal static TheoryData<string, IMetadataEvent> InapplicableEvents()
     {
         var (known, unknown) = (Id(1), Id(9));
         return new TheoryData<string, IMetadataEvent>
@@ -118,7 +118,7 @@ public sealed class MetadataStateTests
 
     [Theory]
     [MemberData(nameof(InapplicableEvents))]
-    public void Inapplicable_event_changes_nothing(string what, IMetadataEvent mismatch)
+    internal void Inapplicable_event_changes_nothing(string what, IMetadataEvent mismatch)
     {
         var state = MetadataState.Empty.Apply(
             [

@@ -13,7 +13,7 @@ using ActorBroker.Partitions;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Scrubbing;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;

@@ -53,13 +53,6 @@ public static class Layers
             "messages know no actor but its reference, and how they are serialized"),
     ];
 
-    /// <summary>Public types keep the namespace under which they were released.</summary>
-    private static readonly Dictionary<string, string> ReleasedAs = new()
-    {
-        ["ActorBroker.Gateway"] = "ActorBroker.Sessions.Door",
-        ["ActorBroker.Security.Sasl"] = "ActorBroker.Security.Login",
-    };
-
     public static IEnumerable<Finding> Find(SourceFile file)
     {
         if (file.Path.Split('/') is [_, var project, var folder, _, ..] && FoldersOf.TryGetValue(project, out var folders))
@@ -101,10 +94,8 @@ public static class Layers
     private static Finding Wrong(SourceFile file, Match name, string reason) =>
         new(file.Path, file.LineAt(name.Index), $"`{name.Value}` points the wrong way: {reason}.");
 
-    private static bool IsPublic(SourceFile file) => Names(file, "(?m)^public ").Count > 0;
-
     private static IEnumerable<Finding> Misplaced(SourceFile file, string space) => Names(file, @"(?m)^namespace\s+([\w.]+)")
-        .Where(name => name.Groups[1].Value != space && !(ReleasedAs.GetValueOrDefault(space) == name.Groups[1].Value && IsPublic(file)))
+        .Where(name => name.Groups[1].Value != space)
         .Select(
             name => new Finding(
                 file.Path, file.LineAt(name.Index), $"namespace {name.Groups[1].Value} in the folder of {space}: they have one name."));

@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Recovery;
 using ActorBroker.Raft;
 using ActorBroker.Tests.Support;
+using OpenedLog = ActorBroker.Partitions.Recovery.OpenedLog;
 
 namespace ActorBroker.Tests.Partitions;
 

@@ -33,7 +33,7 @@ public sealed class LostLeadershipsTests
     [Theory]
     [InlineData(PartitionRole.Leader, -1)]
     [InlineData(PartitionRole.Follower, 2)]
-    public void Partition_with_a_leader_is_not_reported(PartitionRole role, int followed)
+    internal void Partition_with_a_leader_is_not_reported(PartitionRole role, int followed)
     {
         Assert.Empty(_leaderships.Scan(_image));    // it is still being opened
         Is(role, new NodeId(followed));

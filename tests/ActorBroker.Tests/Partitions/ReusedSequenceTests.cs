@@ -21,7 +21,7 @@ public sealed class ReusedSequenceTests
     [InlineData(ControlType.Abort, "restart")]
     [InlineData(ControlType.Abort, "crash")]
     [InlineData(ControlType.Abort, "failover")]
-    public async Task The_sequence_of_a_finished_transaction_is_refused_until_the_epoch_is_bumped(ControlType end, string between)
+    internal async Task The_sequence_of_a_finished_transaction_is_refused_until_the_epoch_is_bumped(ControlType end, string between)
     {
         await using var trio = await ReplicaTrio.StartAsync(between == "failover" ? [1, 2, 3] : [1]);
         Assert.IsType<Appended>(await trio.AppendAsync(1, Transactional(0, 0, "a=1", "b=1")));

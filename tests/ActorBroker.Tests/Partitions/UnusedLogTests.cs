@@ -13,7 +13,7 @@ public sealed class UnusedLogTests
     [Theory]
     [InlineData(OffsetQuestion.AtTimestamp)]
     [InlineData(OffsetQuestion.MaxTimestamp)]
-    public void A_search_by_time_finds_nothing_without_activation(OffsetQuestion request) =>
+    internal void A_search_by_time_finds_nothing_without_activation(OffsetQuestion request) =>
         Assert.Equal(Offset.None, Assert.IsType<OffsetFound>(_log.Respond(new FindOffset(default, request, 0, LeaderEpoch.None))).Offset);
 
     [Fact]

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Tests.Support;

@@ -1,6 +1,5 @@
 using System.Text;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Tests.Security;
@@ -113,7 +112,7 @@ public sealed class ScramTests
     [Theory]
     [InlineData(ScramMechanism.Sha256)]
     [InlineData(ScramMechanism.Sha512)]
-    public void Stored_credential_round_trips(ScramMechanism mechanism)
+    internal void Stored_credential_round_trips(ScramMechanism mechanism)
     {
         // Scram.Keep hashes the password into the text form of a stored credential.
         var kept = Scram.Keep(mechanism, "pässword", [1, 2, 3, 4]);

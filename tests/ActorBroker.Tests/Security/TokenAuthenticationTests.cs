@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;

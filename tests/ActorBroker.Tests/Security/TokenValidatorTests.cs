@@ -1,5 +1,4 @@
 using ActorBroker.Log.Files;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Tests.Support;
 using Microsoft.Extensions.Time.Testing;

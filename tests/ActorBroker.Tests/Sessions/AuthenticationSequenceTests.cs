@@ -9,7 +9,6 @@ using ActorBroker.Kafka.Sasl;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;

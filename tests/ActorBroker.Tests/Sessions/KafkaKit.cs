@@ -51,7 +51,7 @@ public abstract class KafkaKit : SessionKit
         [.. leaders.Select((leader, number) => new PartitionImage(number, [new NodeId(leader)], new NodeId(leader), new LeaderEpoch(4)))],
         System.Collections.Immutable.ImmutableDictionary<string, string>.Empty));
 
-    protected void Change(string topic, int number, Func<PartitionImage, PartitionImage> change)
+    private protected void Change(string topic, int number, Func<PartitionImage, PartitionImage> change)
     {
         var image = Image.Topic(topic)!;
         Image = Image.With(image with { Partitions = image.Partitions.SetItem(number, change(image.Partitions[number])) });

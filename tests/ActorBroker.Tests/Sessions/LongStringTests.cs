@@ -12,7 +12,7 @@ public sealed class LongStringTests : KafkaKit
 {
     private static readonly string TooLong = new('z', 40_000);
 
-    public static TheoryData<IRequest, short> Requests => new()
+    internal static TheoryData<IRequest, short> Requests => new()
     {
         { new InitProducerIdRequest { TransactionalId = TooLong }, 4 },
         { new AddOffsetsToTxnRequest { TransactionalId = "t", GroupId = TooLong }, 3 },
@@ -40,7 +40,7 @@ public sealed class LongStringTests : KafkaKit
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public async Task Overlong_string_is_rejected_immediately_in_any_field(IRequest request, short version)
+    internal async Task Overlong_string_is_rejected_immediately_in_any_field(IRequest request, short version)
     {
         Topic("__consumer_offsets");
         var response = await AskAsync<IResponse>(request, version);

@@ -40,7 +40,7 @@ public abstract class SessionKit : TestKit
     protected TestProbe Host { get; }
 
     /// <summary>The node's view of the cluster; initially only itself, node 1.</summary>
-    protected ClusterImage Image
+    private protected ClusterImage Image
     {
         get => _metadata.Current;
         set => _metadata.Current = value;
@@ -64,7 +64,7 @@ public abstract class SessionKit : TestKit
             new NodeStorage(new DiskFiles(), "data", new SchedulerClock(Clock)));
     }
 
-    protected static ImmutableDictionary<NodeId, NodeImage> Cluster(params NodeImage[] nodes) =>
+    private protected static ImmutableDictionary<NodeId, NodeImage> Cluster(params NodeImage[] nodes) =>
         nodes.ToImmutableDictionary(node => node.Id);
 
     /// <summary>Creates a topic whose partitions are probes, and returns the first.</summary>
@@ -89,7 +89,7 @@ public abstract class SessionKit : TestKit
 
     protected void FailPartition(string topic) => Reroute(topic, route => route with { Fenced = "test" });
 
-    protected void Reroute(string topic, Func<PartitionRoute, PartitionRoute> change) =>
+    private protected void Reroute(string topic, Func<PartitionRoute, PartitionRoute> change) =>
         Set(new TopicPartition(topic, 0), change(_directory.Find(new TopicPartition(topic, 0))!));
 
     /// <summary>Removes the partition from this node; the topic remains.</summary>

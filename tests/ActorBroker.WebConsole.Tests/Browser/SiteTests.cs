@@ -33,19 +33,16 @@ public sealed class SiteTests
     }
 
     [SkippableFact]
-    public async Task The_API_reference_has_each_package_of_the_manual_and_no_hidden_type()
+    public async Task The_API_reference_has_each_package_of_the_manual_and_no_internal_type()
     {
         await Site.RequireAsync();
         var assemblies = Pages.Select(page => Regex.Match(File.ReadAllText(page), @"<dd>([\w.]+)\.dll</dd>").Groups[1].Value).ToHashSet();
         var packages = Regex.Matches(Repository.Read("docs/dotnet-client.md").Text, @"(?m)(?<=^\| `)ActorBroker[\w.]*");
-        Type[] hidden = [.. typeof(BrokerNode).Assembly.GetExportedTypes()
-            .Where(type => type.IsDefined(typeof(System.ComponentModel.EditorBrowsableAttribute), inherit: false))];
 
         Assert.NotEmpty(packages);
         Assert.All(packages, package => Assert.Contains(package.Value, assemblies));
         Assert.True(HasPage(typeof(BrokerNode)));
-        Assert.NotEmpty(hidden);
-        Assert.DoesNotContain(hidden, HasPage);
+        Assert.False(HasPage(typeof(BrokerSettings)));
 
         static bool HasPage(Type type) => File.Exists(Path.Combine(Folder, "api", $"{type.FullName}.html"));
     }

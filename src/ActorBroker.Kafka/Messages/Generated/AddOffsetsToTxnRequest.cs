@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AddOffsetsToTxnRequest, versions 0 to 4.</summary>
-public sealed class AddOffsetsToTxnRequest : IRequest
+internal sealed class AddOffsetsToTxnRequest : IRequest
 {
     public ApiKey Api => ApiKey.AddOffsetsToTxn;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AddOffsetsToTxnResponse, versions 0 to 4.</summary>
-public sealed class AddOffsetsToTxnResponse : IResponse
+internal sealed class AddOffsetsToTxnResponse : IResponse
 {
     public ApiKey Api => ApiKey.AddOffsetsToTxn;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AddPartitionsToTxnRequest, versions 0 to 5.</summary>
-public sealed class AddPartitionsToTxnRequest : IRequest
+internal sealed class AddPartitionsToTxnRequest : IRequest
 {
     public ApiKey Api => ApiKey.AddPartitionsToTxn;
 

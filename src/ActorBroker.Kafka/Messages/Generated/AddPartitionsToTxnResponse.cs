@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AddPartitionsToTxnResponse, versions 0 to 5.</summary>
-public sealed class AddPartitionsToTxnResponse : IResponse
+internal sealed class AddPartitionsToTxnResponse : IResponse
 {
     public ApiKey Api => ApiKey.AddPartitionsToTxn;
 

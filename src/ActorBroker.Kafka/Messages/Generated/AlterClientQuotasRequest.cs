@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterClientQuotasRequest, versions 0 to 1.</summary>
-public sealed class AlterClientQuotasRequest : IRequest
+internal sealed class AlterClientQuotasRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterClientQuotas;
 

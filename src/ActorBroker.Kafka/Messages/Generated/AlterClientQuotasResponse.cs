@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterClientQuotasResponse, versions 0 to 1.</summary>
-public sealed class AlterClientQuotasResponse : IResponse
+internal sealed class AlterClientQuotasResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterClientQuotas;
 

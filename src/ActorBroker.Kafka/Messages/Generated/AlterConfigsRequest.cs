@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterConfigsRequest, versions 0 to 2.</summary>
-public sealed class AlterConfigsRequest : IRequest
+internal sealed class AlterConfigsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterConfigs;
 

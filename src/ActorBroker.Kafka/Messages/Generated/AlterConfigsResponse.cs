@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterConfigsResponse, versions 0 to 2.</summary>
-public sealed class AlterConfigsResponse : IResponse
+internal sealed class AlterConfigsResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterConfigs;
 

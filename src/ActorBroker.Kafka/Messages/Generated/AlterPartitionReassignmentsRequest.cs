@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterPartitionReassignmentsRequest, versions 0 to 1.</summary>
-public sealed class AlterPartitionReassignmentsRequest : IRequest
+internal sealed class AlterPartitionReassignmentsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
 

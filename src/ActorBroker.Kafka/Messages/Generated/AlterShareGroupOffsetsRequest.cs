@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterShareGroupOffsetsRequest, versions 0 to 0.</summary>
-public sealed class AlterShareGroupOffsetsRequest : IRequest
+internal sealed class AlterShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterShareGroupOffsets;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterUserScramCredentialsRequest, versions 0 to 0.</summary>
-public sealed class AlterUserScramCredentialsRequest : IRequest
+internal sealed class AlterUserScramCredentialsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterUserScramCredentials;
 

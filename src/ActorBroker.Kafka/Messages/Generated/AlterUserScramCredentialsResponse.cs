@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterUserScramCredentialsResponse, versions 0 to 0.</summary>
-public sealed class AlterUserScramCredentialsResponse : IResponse
+internal sealed class AlterUserScramCredentialsResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterUserScramCredentials;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ApiVersionsRequest, versions 0 to 4.</summary>
-public sealed class ApiVersionsRequest : IRequest
+internal sealed class ApiVersionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ApiVersions;
 

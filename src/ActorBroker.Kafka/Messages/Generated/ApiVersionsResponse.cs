@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ApiVersionsResponse, versions 0 to 4.</summary>
-public sealed class ApiVersionsResponse : IResponse
+internal sealed class ApiVersionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ApiVersions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupCurrentMemberAssignmentKey, versions 8 to 8.</summary>
-public sealed class ConsumerGroupCurrentMemberAssignmentKey
+internal sealed class ConsumerGroupCurrentMemberAssignmentKey
 {
     public string GroupId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupCurrentMemberAssignmentValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupCurrentMemberAssignmentValue
+internal sealed class ConsumerGroupCurrentMemberAssignmentValue
 {
     private List<TopicPartitions>? _assignedPartitions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupDescribeRequest, versions 0 to 1.</summary>
-public sealed class ConsumerGroupDescribeRequest : IRequest
+internal sealed class ConsumerGroupDescribeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ConsumerGroupDescribe;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupDescribeResponse, versions 0 to 1.</summary>
-public sealed class ConsumerGroupDescribeResponse : IResponse
+internal sealed class ConsumerGroupDescribeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ConsumerGroupDescribe;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupHeartbeatRequest, versions 0 to 1.</summary>
-public sealed class ConsumerGroupHeartbeatRequest : IRequest
+internal sealed class ConsumerGroupHeartbeatRequest : IRequest
 {
     public ApiKey Api => ApiKey.ConsumerGroupHeartbeat;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupMemberMetadataKey, versions 5 to 5.</summary>
-public sealed class ConsumerGroupMemberMetadataKey
+internal sealed class ConsumerGroupMemberMetadataKey
 {
     public string GroupId { get; set; } = "";
 

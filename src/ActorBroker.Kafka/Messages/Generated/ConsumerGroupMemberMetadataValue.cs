@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupMemberMetadataValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupMemberMetadataValue
+internal sealed class ConsumerGroupMemberMetadataValue
 {
     private List<string>? _subscribedTopicNames;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupMetadataKey, versions 3 to 3.</summary>
-public sealed class ConsumerGroupMetadataKey
+internal sealed class ConsumerGroupMetadataKey
 {
     public string GroupId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupMetadataValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupMetadataValue
+internal sealed class ConsumerGroupMetadataValue
 {
     public int Epoch { get; set; }
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupPartitionMetadataKey, versions 4 to 4.</summary>
-public sealed class ConsumerGroupPartitionMetadataKey
+internal sealed class ConsumerGroupPartitionMetadataKey
 {
     public string GroupId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupPartitionMetadataValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupPartitionMetadataValue
+internal sealed class ConsumerGroupPartitionMetadataValue
 {
     private List<TopicMetadata>? _topics;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupTargetAssignmentMemberKey, versions 7 to 7.</summary>
-public sealed class ConsumerGroupTargetAssignmentMemberKey
+internal sealed class ConsumerGroupTargetAssignmentMemberKey
 {
     public string GroupId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupTargetAssignmentMemberValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupTargetAssignmentMemberValue
+internal sealed class ConsumerGroupTargetAssignmentMemberValue
 {
     private List<TopicPartition>? _topicPartitions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupTargetAssignmentMetadataKey, versions 6 to 6.</summary>
-public sealed class ConsumerGroupTargetAssignmentMetadataKey
+internal sealed class ConsumerGroupTargetAssignmentMetadataKey
 {
     public string GroupId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupTargetAssignmentMetadataValue, versions 0 to 0.</summary>
-public sealed class ConsumerGroupTargetAssignmentMetadataValue
+internal sealed class ConsumerGroupTargetAssignmentMetadataValue
 {
     public int AssignmentEpoch { get; set; }
 

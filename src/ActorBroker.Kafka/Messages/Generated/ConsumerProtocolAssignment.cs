@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerProtocolAssignment, versions 0 to 3.</summary>
-public sealed class ConsumerProtocolAssignment
+internal sealed class ConsumerProtocolAssignment
 {
     private List<TopicPartition>? _assignedPartitions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerProtocolSubscription, versions 0 to 3.</summary>
-public sealed class ConsumerProtocolSubscription
+internal sealed class ConsumerProtocolSubscription
 {
     private List<string>? _topics;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreateAclsRequest, versions 0 to 3.</summary>
-public sealed class CreateAclsRequest : IRequest
+internal sealed class CreateAclsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreateAcls;
 

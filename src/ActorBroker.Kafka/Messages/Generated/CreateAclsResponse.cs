@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreateAclsResponse, versions 0 to 3.</summary>
-public sealed class CreateAclsResponse : IResponse
+internal sealed class CreateAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.CreateAcls;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreatePartitionsRequest, versions 0 to 3.</summary>
-public sealed class CreatePartitionsRequest : IRequest
+internal sealed class CreatePartitionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreatePartitions;
 

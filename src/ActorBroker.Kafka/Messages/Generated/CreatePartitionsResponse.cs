@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreatePartitionsResponse, versions 0 to 3.</summary>
-public sealed class CreatePartitionsResponse : IResponse
+internal sealed class CreatePartitionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.CreatePartitions;
 

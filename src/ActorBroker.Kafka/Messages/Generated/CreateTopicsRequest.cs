@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreateTopicsRequest, versions 0 to 7.</summary>
-public sealed class CreateTopicsRequest : IRequest
+internal sealed class CreateTopicsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreateTopics;
 

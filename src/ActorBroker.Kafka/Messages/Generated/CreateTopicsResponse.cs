@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>CreateTopicsResponse, versions 0 to 7.</summary>
-public sealed class CreateTopicsResponse : IResponse
+internal sealed class CreateTopicsResponse : IResponse
 {
     public ApiKey Api => ApiKey.CreateTopics;
 

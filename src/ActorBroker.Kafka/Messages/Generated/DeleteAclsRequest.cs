@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteAclsRequest, versions 0 to 3.</summary>
-public sealed class DeleteAclsRequest : IRequest
+internal sealed class DeleteAclsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteAcls;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteAclsResponse, versions 0 to 3.</summary>
-public sealed class DeleteAclsResponse : IResponse
+internal sealed class DeleteAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteAcls;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteGroupsRequest, versions 0 to 2.</summary>
-public sealed class DeleteGroupsRequest : IRequest
+internal sealed class DeleteGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteGroups;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteGroupsResponse, versions 0 to 2.</summary>
-public sealed class DeleteGroupsResponse : IResponse
+internal sealed class DeleteGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteGroups;
 

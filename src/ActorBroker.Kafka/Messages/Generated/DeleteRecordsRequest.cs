@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteRecordsRequest, versions 0 to 2.</summary>
-public sealed class DeleteRecordsRequest : IRequest
+internal sealed class DeleteRecordsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteRecords;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteRecordsResponse, versions 0 to 2.</summary>
-public sealed class DeleteRecordsResponse : IResponse
+internal sealed class DeleteRecordsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteRecords;
 

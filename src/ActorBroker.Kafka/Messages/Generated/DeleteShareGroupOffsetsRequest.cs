@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteShareGroupOffsetsRequest, versions 0 to 0.</summary>
-public sealed class DeleteShareGroupOffsetsRequest : IRequest
+internal sealed class DeleteShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteShareGroupOffsets;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteShareGroupOffsetsResponse, versions 0 to 0.</summary>
-public sealed class DeleteShareGroupOffsetsResponse : IResponse
+internal sealed class DeleteShareGroupOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteShareGroupOffsets;
 

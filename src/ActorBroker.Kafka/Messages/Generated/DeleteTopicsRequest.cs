@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteTopicsRequest, versions 0 to 6.</summary>
-public sealed class DeleteTopicsRequest : IRequest
+internal sealed class DeleteTopicsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteTopics;
 

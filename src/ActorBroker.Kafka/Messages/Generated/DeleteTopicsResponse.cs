@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteTopicsResponse, versions 0 to 6.</summary>
-public sealed class DeleteTopicsResponse : IResponse
+internal sealed class DeleteTopicsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteTopics;
 

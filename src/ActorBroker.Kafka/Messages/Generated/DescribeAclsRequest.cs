@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeAclsRequest, versions 0 to 3.</summary>
-public sealed class DescribeAclsRequest : IRequest
+internal sealed class DescribeAclsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeAcls;
 

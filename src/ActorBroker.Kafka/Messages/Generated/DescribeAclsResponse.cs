@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeAclsResponse, versions 0 to 3.</summary>
-public sealed class DescribeAclsResponse : IResponse
+internal sealed class DescribeAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeAcls;
 

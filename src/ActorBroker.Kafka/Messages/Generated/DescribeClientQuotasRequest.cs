@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClientQuotasRequest, versions 0 to 1.</summary>
-public sealed class DescribeClientQuotasRequest : IRequest
+internal sealed class DescribeClientQuotasRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeClientQuotas;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClientQuotasResponse, versions 0 to 1.</summary>
-public sealed class DescribeClientQuotasResponse : IResponse
+internal sealed class DescribeClientQuotasResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeClientQuotas;
 

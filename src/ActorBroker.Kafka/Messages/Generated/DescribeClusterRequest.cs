@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClusterRequest, versions 0 to 2.</summary>
-public sealed class DescribeClusterRequest : IRequest
+internal sealed class DescribeClusterRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeCluster;
 

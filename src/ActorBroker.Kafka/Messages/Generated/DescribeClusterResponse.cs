@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClusterResponse, versions 0 to 2.</summary>
-public sealed class DescribeClusterResponse : IResponse
+internal sealed class DescribeClusterResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeCluster;
 

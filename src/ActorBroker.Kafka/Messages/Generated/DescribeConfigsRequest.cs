@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeConfigsRequest, versions 0 to 4.</summary>
-public sealed class DescribeConfigsRequest : IRequest
+internal sealed class DescribeConfigsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeConfigs;
 

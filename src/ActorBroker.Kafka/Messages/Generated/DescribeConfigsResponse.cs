@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeConfigsResponse, versions 0 to 4.</summary>
-public sealed class DescribeConfigsResponse : IResponse
+internal sealed class DescribeConfigsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeConfigs;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeGroupsRequest, versions 0 to 6.</summary>
-public sealed class DescribeGroupsRequest : IRequest
+internal sealed class DescribeGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeGroups;
 

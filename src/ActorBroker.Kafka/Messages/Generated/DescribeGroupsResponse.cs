@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeGroupsResponse, versions 0 to 6.</summary>
-public sealed class DescribeGroupsResponse : IResponse
+internal sealed class DescribeGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeGroups;
 

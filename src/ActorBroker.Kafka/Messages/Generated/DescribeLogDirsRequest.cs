@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeLogDirsRequest, versions 0 to 4.</summary>
-public sealed class DescribeLogDirsRequest : IRequest
+internal sealed class DescribeLogDirsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeLogDirs;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeLogDirsResponse, versions 0 to 4.</summary>
-public sealed class DescribeLogDirsResponse : IResponse
+internal sealed class DescribeLogDirsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeLogDirs;
 

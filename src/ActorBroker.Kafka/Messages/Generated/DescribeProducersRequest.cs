@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeProducersRequest, versions 0 to 0.</summary>
-public sealed class DescribeProducersRequest : IRequest
+internal sealed class DescribeProducersRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeProducers;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeProducersResponse, versions 0 to 0.</summary>
-public sealed class DescribeProducersResponse : IResponse
+internal sealed class DescribeProducersResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeProducers;
 

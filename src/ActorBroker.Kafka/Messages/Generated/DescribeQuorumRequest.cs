@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeQuorumRequest, versions 0 to 2.</summary>
-public sealed class DescribeQuorumRequest : IRequest
+internal sealed class DescribeQuorumRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
 

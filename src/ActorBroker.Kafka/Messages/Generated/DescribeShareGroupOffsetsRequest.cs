@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeShareGroupOffsetsRequest, versions 0 to 1.</summary>
-public sealed class DescribeShareGroupOffsetsRequest : IRequest
+internal sealed class DescribeShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeShareGroupOffsets;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeShareGroupOffsetsResponse, versions 0 to 1.</summary>
-public sealed class DescribeShareGroupOffsetsResponse : IResponse
+internal sealed class DescribeShareGroupOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeShareGroupOffsets;
 

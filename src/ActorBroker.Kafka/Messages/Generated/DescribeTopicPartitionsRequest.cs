@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeTopicPartitionsRequest, versions 0 to 0.</summary>
-public sealed class DescribeTopicPartitionsRequest : IRequest
+internal sealed class DescribeTopicPartitionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeTopicPartitions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeTopicPartitionsResponse, versions 0 to 0.</summary>
-public sealed class DescribeTopicPartitionsResponse : IResponse
+internal sealed class DescribeTopicPartitionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeTopicPartitions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeTransactionsRequest, versions 0 to 0.</summary>
-public sealed class DescribeTransactionsRequest : IRequest
+internal sealed class DescribeTransactionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeTransactions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeTransactionsResponse, versions 0 to 0.</summary>
-public sealed class DescribeTransactionsResponse : IResponse
+internal sealed class DescribeTransactionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeTransactions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeUserScramCredentialsRequest, versions 0 to 0.</summary>
-public sealed class DescribeUserScramCredentialsRequest : IRequest
+internal sealed class DescribeUserScramCredentialsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeUserScramCredentials;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeUserScramCredentialsResponse, versions 0 to 0.</summary>
-public sealed class DescribeUserScramCredentialsResponse : IResponse
+internal sealed class DescribeUserScramCredentialsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeUserScramCredentials;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ElectLeadersRequest, versions 0 to 2.</summary>
-public sealed class ElectLeadersRequest : IRequest
+internal sealed class ElectLeadersRequest : IRequest
 {
     public ApiKey Api => ApiKey.ElectLeaders;
 

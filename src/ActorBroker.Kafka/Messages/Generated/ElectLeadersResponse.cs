@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ElectLeadersResponse, versions 0 to 2.</summary>
-public sealed class ElectLeadersResponse : IResponse
+internal sealed class ElectLeadersResponse : IResponse
 {
     public ApiKey Api => ApiKey.ElectLeaders;
 

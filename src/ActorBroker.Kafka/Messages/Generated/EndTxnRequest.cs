@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>EndTxnRequest, versions 0 to 5.</summary>
-public sealed class EndTxnRequest : IRequest
+internal sealed class EndTxnRequest : IRequest
 {
     public ApiKey Api => ApiKey.EndTxn;
 

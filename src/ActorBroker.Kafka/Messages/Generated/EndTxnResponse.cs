@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>EndTxnResponse, versions 0 to 5.</summary>
-public sealed class EndTxnResponse : IResponse
+internal sealed class EndTxnResponse : IResponse
 {
     public ApiKey Api => ApiKey.EndTxn;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>FetchRequest, versions 0 to 17.</summary>
-public sealed class FetchRequest : IRequest
+internal sealed class FetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.Fetch;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>FetchResponse, versions 0 to 17.</summary>
-public sealed class FetchResponse : IResponse
+internal sealed class FetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.Fetch;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>FindCoordinatorRequest, versions 0 to 6.</summary>
-public sealed class FindCoordinatorRequest : IRequest
+internal sealed class FindCoordinatorRequest : IRequest
 {
     public ApiKey Api => ApiKey.FindCoordinator;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>GroupMetadataKey, versions 2 to 2.</summary>
-public sealed class GroupMetadataKey
+internal sealed class GroupMetadataKey
 {
     public string Group { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>GroupMetadataValue, versions 0 to 4.</summary>
-public sealed class GroupMetadataValue
+internal sealed class GroupMetadataValue
 {
     private List<MemberMetadata>? _members;
 

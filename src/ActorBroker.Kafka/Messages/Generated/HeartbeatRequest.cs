@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>HeartbeatRequest, versions 0 to 4.</summary>
-public sealed class HeartbeatRequest : IRequest
+internal sealed class HeartbeatRequest : IRequest
 {
     public ApiKey Api => ApiKey.Heartbeat;
 

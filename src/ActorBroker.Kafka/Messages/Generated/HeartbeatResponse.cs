@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>HeartbeatResponse, versions 0 to 4.</summary>
-public sealed class HeartbeatResponse : IResponse
+internal sealed class HeartbeatResponse : IResponse
 {
     public ApiKey Api => ApiKey.Heartbeat;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>IncrementalAlterConfigsRequest, versions 0 to 1.</summary>
-public sealed class IncrementalAlterConfigsRequest : IRequest
+internal sealed class IncrementalAlterConfigsRequest : IRequest
 {
     public ApiKey Api => ApiKey.IncrementalAlterConfigs;
 

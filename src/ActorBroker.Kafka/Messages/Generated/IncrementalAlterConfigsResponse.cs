@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>IncrementalAlterConfigsResponse, versions 0 to 1.</summary>
-public sealed class IncrementalAlterConfigsResponse : IResponse
+internal sealed class IncrementalAlterConfigsResponse : IResponse
 {
     public ApiKey Api => ApiKey.IncrementalAlterConfigs;
 

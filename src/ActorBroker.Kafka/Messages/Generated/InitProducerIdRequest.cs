@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>InitProducerIdRequest, versions 0 to 5.</summary>
-public sealed class InitProducerIdRequest : IRequest
+internal sealed class InitProducerIdRequest : IRequest
 {
     public ApiKey Api => ApiKey.InitProducerId;
 

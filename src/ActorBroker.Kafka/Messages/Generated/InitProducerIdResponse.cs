@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>InitProducerIdResponse, versions 0 to 5.</summary>
-public sealed class InitProducerIdResponse : IResponse
+internal sealed class InitProducerIdResponse : IResponse
 {
     public ApiKey Api => ApiKey.InitProducerId;
 

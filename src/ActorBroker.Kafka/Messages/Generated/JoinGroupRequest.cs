@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>JoinGroupRequest, versions 0 to 9.</summary>
-public sealed class JoinGroupRequest : IRequest
+internal sealed class JoinGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.JoinGroup;
 

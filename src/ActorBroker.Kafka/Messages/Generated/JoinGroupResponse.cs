@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>JoinGroupResponse, versions 0 to 9.</summary>
-public sealed class JoinGroupResponse : IResponse
+internal sealed class JoinGroupResponse : IResponse
 {
     public ApiKey Api => ApiKey.JoinGroup;
 

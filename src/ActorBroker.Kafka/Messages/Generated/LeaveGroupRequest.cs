@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>LeaveGroupRequest, versions 0 to 5.</summary>
-public sealed class LeaveGroupRequest : IRequest
+internal sealed class LeaveGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.LeaveGroup;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>LeaveGroupResponse, versions 0 to 5.</summary>
-public sealed class LeaveGroupResponse : IResponse
+internal sealed class LeaveGroupResponse : IResponse
 {
     public ApiKey Api => ApiKey.LeaveGroup;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListClientMetricsResourcesRequest, versions 0 to 1.</summary>
-public sealed class ListClientMetricsResourcesRequest : IRequest
+internal sealed class ListClientMetricsResourcesRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListClientMetricsResources;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListClientMetricsResourcesResponse, versions 0 to 1.</summary>
-public sealed class ListClientMetricsResourcesResponse : IResponse
+internal sealed class ListClientMetricsResourcesResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListClientMetricsResources;
 

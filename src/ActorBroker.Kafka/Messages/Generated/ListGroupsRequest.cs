@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListGroupsRequest, versions 0 to 5.</summary>
-public sealed class ListGroupsRequest : IRequest
+internal sealed class ListGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListGroups;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListGroupsResponse, versions 0 to 5.</summary>
-public sealed class ListGroupsResponse : IResponse
+internal sealed class ListGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListGroups;
 

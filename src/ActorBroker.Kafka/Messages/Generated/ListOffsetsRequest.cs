@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListOffsetsRequest, versions 0 to 11.</summary>
-public sealed class ListOffsetsRequest : IRequest
+internal sealed class ListOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListOffsets;
 

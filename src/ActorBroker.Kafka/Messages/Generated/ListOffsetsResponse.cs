@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListOffsetsResponse, versions 0 to 11.</summary>
-public sealed class ListOffsetsResponse : IResponse
+internal sealed class ListOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListOffsets;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListPartitionReassignmentsRequest, versions 0 to 0.</summary>
-public sealed class ListPartitionReassignmentsRequest : IRequest
+internal sealed class ListPartitionReassignmentsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListPartitionReassignments;
 

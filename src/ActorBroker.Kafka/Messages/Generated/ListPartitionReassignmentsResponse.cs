@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListPartitionReassignmentsResponse, versions 0 to 0.</summary>
-public sealed class ListPartitionReassignmentsResponse : IResponse
+internal sealed class ListPartitionReassignmentsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListPartitionReassignments;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListTransactionsRequest, versions 0 to 2.</summary>
-public sealed class ListTransactionsRequest : IRequest
+internal sealed class ListTransactionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListTransactions;
 

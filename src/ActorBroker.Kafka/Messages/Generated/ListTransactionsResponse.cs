@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListTransactionsResponse, versions 0 to 2.</summary>
-public sealed class ListTransactionsResponse : IResponse
+internal sealed class ListTransactionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListTransactions;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>MetadataRequest, versions 0 to 13.</summary>
-public sealed class MetadataRequest : IRequest
+internal sealed class MetadataRequest : IRequest
 {
     public ApiKey Api => ApiKey.Metadata;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>MetadataResponse, versions 0 to 13.</summary>
-public sealed class MetadataResponse : IResponse
+internal sealed class MetadataResponse : IResponse
 {
     public ApiKey Api => ApiKey.Metadata;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetCommitKey, versions 0 to 1.</summary>
-public sealed class OffsetCommitKey
+internal sealed class OffsetCommitKey
 {
     public string Group { get; set; } = "";
 

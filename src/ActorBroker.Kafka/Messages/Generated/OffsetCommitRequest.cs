@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetCommitRequest, versions 0 to 10.</summary>
-public sealed class OffsetCommitRequest : IRequest
+internal sealed class OffsetCommitRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetCommit;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetCommitResponse, versions 0 to 10.</summary>
-public sealed class OffsetCommitResponse : IResponse
+internal sealed class OffsetCommitResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetCommit;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetCommitValue, versions 0 to 4.</summary>
-public sealed class OffsetCommitValue
+internal sealed class OffsetCommitValue
 {
     public long Offset { get; set; }
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetDeleteRequest, versions 0 to 0.</summary>
-public sealed class OffsetDeleteRequest : IRequest
+internal sealed class OffsetDeleteRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetDelete;
 

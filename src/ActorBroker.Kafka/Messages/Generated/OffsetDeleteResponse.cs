@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetDeleteResponse, versions 0 to 0.</summary>
-public sealed class OffsetDeleteResponse : IResponse
+internal sealed class OffsetDeleteResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetDelete;
 

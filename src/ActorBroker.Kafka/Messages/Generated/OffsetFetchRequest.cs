@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetFetchRequest, versions 0 to 10.</summary>
-public sealed class OffsetFetchRequest : IRequest
+internal sealed class OffsetFetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetFetch;
 

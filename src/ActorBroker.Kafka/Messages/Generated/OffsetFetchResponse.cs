@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetFetchResponse, versions 0 to 10.</summary>
-public sealed class OffsetFetchResponse : IResponse
+internal sealed class OffsetFetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetFetch;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetForLeaderEpochRequest, versions 0 to 4.</summary>
-public sealed class OffsetForLeaderEpochRequest : IRequest
+internal sealed class OffsetForLeaderEpochRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetForLeaderEpoch;
 

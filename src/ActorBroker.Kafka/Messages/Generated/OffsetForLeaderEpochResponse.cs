@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>OffsetForLeaderEpochResponse, versions 0 to 4.</summary>
-public sealed class OffsetForLeaderEpochResponse : IResponse
+internal sealed class OffsetForLeaderEpochResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetForLeaderEpoch;
 

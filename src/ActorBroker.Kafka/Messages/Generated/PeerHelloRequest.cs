@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerHelloRequest, versions 0 to 0.</summary>
-public sealed class PeerHelloRequest : IRequest
+internal sealed class PeerHelloRequest : IRequest
 {
     public ApiKey Api => ApiKey.PeerHello;
 

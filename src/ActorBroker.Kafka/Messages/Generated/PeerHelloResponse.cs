@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerHelloResponse, versions 0 to 0.</summary>
-public sealed class PeerHelloResponse : IResponse
+internal sealed class PeerHelloResponse : IResponse
 {
     public ApiKey Api => ApiKey.PeerHello;
 

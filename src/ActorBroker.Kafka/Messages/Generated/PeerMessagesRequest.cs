@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerMessagesRequest, versions 0 to 3.</summary>
-public sealed class PeerMessagesRequest : IRequest
+internal sealed class PeerMessagesRequest : IRequest
 {
     public ApiKey Api => ApiKey.PeerMessages;
 

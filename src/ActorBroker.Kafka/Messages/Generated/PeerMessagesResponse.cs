@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerMessagesResponse, versions 0 to 3.</summary>
-public sealed class PeerMessagesResponse : IResponse
+internal sealed class PeerMessagesResponse : IResponse
 {
     public ApiKey Api => ApiKey.PeerMessages;
 

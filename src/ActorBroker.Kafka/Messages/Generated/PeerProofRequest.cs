@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerProofRequest, versions 0 to 0.</summary>
-public sealed class PeerProofRequest : IRequest
+internal sealed class PeerProofRequest : IRequest
 {
     public ApiKey Api => ApiKey.PeerProof;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerProofResponse, versions 0 to 0.</summary>
-public sealed class PeerProofResponse : IResponse
+internal sealed class PeerProofResponse : IResponse
 {
     public ApiKey Api => ApiKey.PeerProof;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>PeerRaftMessage, versions 0 to 0.</summary>
-public sealed class PeerRaftMessage
+internal sealed class PeerRaftMessage
 {
     private List<MembershipAt>? _memberships;
 

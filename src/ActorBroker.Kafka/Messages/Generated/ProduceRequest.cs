@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ProduceRequest, versions 0 to 12.</summary>
-public sealed class ProduceRequest : IRequest
+internal sealed class ProduceRequest : IRequest
 {
     public ApiKey Api => ApiKey.Produce;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ProduceResponse, versions 0 to 12.</summary>
-public sealed class ProduceResponse : IResponse
+internal sealed class ProduceResponse : IResponse
 {
     public ApiKey Api => ApiKey.Produce;
 

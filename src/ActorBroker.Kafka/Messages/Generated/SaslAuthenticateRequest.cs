@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SaslAuthenticateRequest, versions 0 to 2.</summary>
-public sealed class SaslAuthenticateRequest : IRequest
+internal sealed class SaslAuthenticateRequest : IRequest
 {
     public ApiKey Api => ApiKey.SaslAuthenticate;
 

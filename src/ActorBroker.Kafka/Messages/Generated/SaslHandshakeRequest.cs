@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SaslHandshakeRequest, versions 0 to 1.</summary>
-public sealed class SaslHandshakeRequest : IRequest
+internal sealed class SaslHandshakeRequest : IRequest
 {
     public ApiKey Api => ApiKey.SaslHandshake;
 

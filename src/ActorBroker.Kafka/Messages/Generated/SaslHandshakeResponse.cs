@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SaslHandshakeResponse, versions 0 to 1.</summary>
-public sealed class SaslHandshakeResponse : IResponse
+internal sealed class SaslHandshakeResponse : IResponse
 {
     public ApiKey Api => ApiKey.SaslHandshake;
 

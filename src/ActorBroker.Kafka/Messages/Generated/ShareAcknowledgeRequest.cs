@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareAcknowledgeRequest, versions 1 to 2.</summary>
-public sealed class ShareAcknowledgeRequest : IRequest
+internal sealed class ShareAcknowledgeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareAcknowledge;
 

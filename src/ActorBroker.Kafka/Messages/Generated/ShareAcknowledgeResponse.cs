@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareAcknowledgeResponse, versions 1 to 2.</summary>
-public sealed class ShareAcknowledgeResponse : IResponse
+internal sealed class ShareAcknowledgeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareAcknowledge;
 

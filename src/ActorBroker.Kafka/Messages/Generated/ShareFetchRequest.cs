@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareFetchRequest, versions 1 to 2.</summary>
-public sealed class ShareFetchRequest : IRequest
+internal sealed class ShareFetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareFetch;
 

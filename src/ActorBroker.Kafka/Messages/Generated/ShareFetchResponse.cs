@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareFetchResponse, versions 1 to 2.</summary>
-public sealed class ShareFetchResponse : IResponse
+internal sealed class ShareFetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareFetch;
 

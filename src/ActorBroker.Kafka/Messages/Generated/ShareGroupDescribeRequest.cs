@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareGroupDescribeRequest, versions 1 to 1.</summary>
-public sealed class ShareGroupDescribeRequest : IRequest
+internal sealed class ShareGroupDescribeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareGroupDescribe;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareGroupDescribeResponse, versions 1 to 1.</summary>
-public sealed class ShareGroupDescribeResponse : IResponse
+internal sealed class ShareGroupDescribeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareGroupDescribe;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareGroupHeartbeatRequest, versions 1 to 1.</summary>
-public sealed class ShareGroupHeartbeatRequest : IRequest
+internal sealed class ShareGroupHeartbeatRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareGroupHeartbeat;
 

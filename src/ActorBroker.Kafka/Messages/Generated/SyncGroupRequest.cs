@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SyncGroupRequest, versions 0 to 5.</summary>
-public sealed class SyncGroupRequest : IRequest
+internal sealed class SyncGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.SyncGroup;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SyncGroupResponse, versions 0 to 5.</summary>
-public sealed class SyncGroupResponse : IResponse
+internal sealed class SyncGroupResponse : IResponse
 {
     public ApiKey Api => ApiKey.SyncGroup;
 

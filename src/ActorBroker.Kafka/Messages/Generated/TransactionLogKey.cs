@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>TransactionLogKey, versions 0 to 0.</summary>
-public sealed class TransactionLogKey
+internal sealed class TransactionLogKey
 {
     public string TransactionalId { get; set; } = "";
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>TransactionLogValue, versions 0 to 1.</summary>
-public sealed class TransactionLogValue
+internal sealed class TransactionLogValue
 {
     public long ProducerId { get; set; }
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>TxnOffsetCommitRequest, versions 0 to 5.</summary>
-public sealed class TxnOffsetCommitRequest : IRequest
+internal sealed class TxnOffsetCommitRequest : IRequest
 {
     public ApiKey Api => ApiKey.TxnOffsetCommit;
 

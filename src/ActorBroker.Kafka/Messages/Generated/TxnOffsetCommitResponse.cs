@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>TxnOffsetCommitResponse, versions 0 to 5.</summary>
-public sealed class TxnOffsetCommitResponse : IResponse
+internal sealed class TxnOffsetCommitResponse : IResponse
 {
     public ApiKey Api => ApiKey.TxnOffsetCommit;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>UnregisterBrokerRequest, versions 0 to 0.</summary>
-public sealed class UnregisterBrokerRequest : IRequest
+internal sealed class UnregisterBrokerRequest : IRequest
 {
     public ApiKey Api => ApiKey.UnregisterBroker;
 

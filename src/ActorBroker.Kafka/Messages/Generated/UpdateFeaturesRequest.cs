@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>UpdateFeaturesRequest, versions 0 to 2.</summary>
-public sealed class UpdateFeaturesRequest : IRequest
+internal sealed class UpdateFeaturesRequest : IRequest
 {
     public ApiKey Api => ApiKey.UpdateFeatures;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>WriteTxnMarkersRequest, versions 0 to 1.</summary>
-public sealed class WriteTxnMarkersRequest : IRequest
+internal sealed class WriteTxnMarkersRequest : IRequest
 {
     public ApiKey Api => ApiKey.WriteTxnMarkers;
 

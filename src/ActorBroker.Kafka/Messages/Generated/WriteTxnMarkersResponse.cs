@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>WriteTxnMarkersResponse, versions 0 to 1.</summary>
-public sealed class WriteTxnMarkersResponse : IResponse
+internal sealed class WriteTxnMarkersResponse : IResponse
 {
     public ApiKey Api => ApiKey.WriteTxnMarkers;
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>Compresses and decompresses the payload of a batch by its codec.</summary>
-public static class PayloadCodec
+internal static class PayloadCodec
 {
     /// <summary>The default zlib level; explicit levels are 1 to 9.</summary>
     public const int GzipLevelUsual = -1;

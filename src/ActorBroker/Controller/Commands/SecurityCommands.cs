@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;

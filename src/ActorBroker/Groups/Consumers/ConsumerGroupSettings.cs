@@ -6,7 +6,7 @@ namespace ActorBroker.Groups.Consumers;
 
 /// <summary>broker.groups.consumer.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="Assignors">The assignors that members may request. The first is the default.</param>
-public sealed record ConsumerGroupSettings(
+internal sealed record ConsumerGroupSettings(
     TimeSpan HeartbeatIntervalMin, TimeSpan HeartbeatIntervalMax, TimeSpan SessionTimeout, ImmutableArray<string> Assignors)
 {
     /// <summary>The target number of heartbeats per second from a whole group. The minimum and maximum intervals take precedence.</summary>

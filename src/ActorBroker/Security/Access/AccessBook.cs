@@ -5,8 +5,7 @@ namespace ActorBroker.Security.Access;
 
 /// <summary>A cluster's ACLs and their evaluation. Anything that is not allowed is denied.</summary>
 /// <remarks>Immutable; any thread.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AccessBook
+internal sealed class AccessBook
 {
     public static readonly AccessBook Empty = new([]);
 

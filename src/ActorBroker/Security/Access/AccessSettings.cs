@@ -6,7 +6,7 @@ namespace ActorBroker.Security.Access;
 /// <summary>Whether a node enforces ACLs, and which users are exempt.</summary>
 /// <param name="IsOn">If false, every client may do everything.</param>
 /// <param name="SuperUsers">The principals of the super-users.</param>
-public sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUsers)
+internal sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUsers)
 {
     public static readonly AccessSettings Off = new(false, []);
 

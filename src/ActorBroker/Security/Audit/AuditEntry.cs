@@ -8,8 +8,7 @@ namespace ActorBroker.Security.Audit;
 /// <param name="What">The affected resources.</param>
 /// <param name="Refusal">Why the action was denied, or null if it was allowed.</param>
 /// <param name="Missing">The number of earlier entries dropped because of a full backlog or the rate limit on denials.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuditEntry(
+internal sealed record AuditEntry(
     DateTimeOffset Time, int Node, string User, string Address, string? ClientId, string Action, string What, string? Refusal,
     int Missing = 0)
 {

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
 

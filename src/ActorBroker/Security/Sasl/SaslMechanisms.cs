@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
 

@@ -2,11 +2,10 @@ using System.Globalization;
 using System.Security.Cryptography;
 using ActorBroker.Kafka.Sasl;
 
-namespace ActorBroker.Security.Login;
+namespace ActorBroker.Security.Sasl;
 
 /// <summary>A stored password verifier. It cannot itself be used to authenticate (RFC 5802, RFC 7677).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, byte[] Salt, byte[] StoredKey, byte[] ServerKey)
+internal sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, byte[] Salt, byte[] StoredKey, byte[] ServerKey)
 {
     /// <summary>Above this, one authentication would take a tenth of a second of CPU time.</summary>
     public const int IterationsMax = 100_000;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Messages.Configuration;
-using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
 

@@ -1,4 +1,3 @@
-using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Security.Sasl;

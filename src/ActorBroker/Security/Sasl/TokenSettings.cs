@@ -1,13 +1,12 @@
 using ActorBroker.Messages.Configuration;
-using ActorBroker.Security.Sasl;
 
-namespace ActorBroker.Security.Login;
+namespace ActorBroker.Security.Sasl;
 
 /// <summary>broker.security.oauth.* – the trusted token issuer (OAUTHBEARER, KIP-255).</summary>
 /// <param name="Keys">The URL or file of the issuer's JSON Web Key Set.</param>
 /// <param name="Audience">Comma-separated audiences, of which a token needs one; <c>*</c> turns the check off.</param>
 /// <param name="UserClaim">Which claim of a token is the user's name.</param>
-public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, string UserClaim)
+internal sealed record TokenSettings(Uri Keys, string Issuer, string Audience, string UserClaim)
 {
     internal const string AnyAudience = "*";
 

@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Text.Json;
 using ActorBroker.Limits;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

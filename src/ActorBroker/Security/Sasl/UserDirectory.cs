@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
 
 namespace ActorBroker.Security.Sasl;
 

@@ -79,5 +79,4 @@ internal sealed record CertificateFiles(
 }
 
 /// <summary>A certificate, its key or an authority cannot be used; the message names the file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CertificateException(string message, Exception? cause = null) : Exception(message, cause);
+internal sealed class CertificateException(string message, Exception? cause = null) : Exception(message, cause);

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActorBroker.Security.Tls;
 
 /// <summary>Which part of a client certificate is the user name.</summary>
-public enum CertificateUser
+internal enum CertificateUser
 {
     /// <summary>The common name of its subject.</summary>
     Cn,

@@ -5,7 +5,7 @@ namespace ActorBroker.Security.Tls;
 /// <summary>Maps a certificate's name to a user name with Kafka's ssl.principal.mapping.rules (KIP-371):
 /// <c>RULE:CN=([^,]+),OU=services/$1/L, DEFAULT</c>. The first rule that matches the whole name applies.</summary>
 /// <remarks>Immutable and thread-safe. Patterns do not backtrack, so matching takes linear time.</remarks>
-public sealed partial class NameRules
+internal sealed partial class NameRules
 {
     /// <summary>Every name stays as it is.</summary>
     public static readonly NameRules Default = new([new Rule(null, "", "")]);

@@ -274,7 +274,7 @@ internal sealed class NodeCertificates
 }
 
 /// <summary>Whether clients must present a certificate (mTLS).</summary>
-public enum ClientCertificates
+internal enum ClientCertificates
 {
     None,
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Security.Tls;
 /// <param name="Authorities">The CAs trusted for clients and nodes, or null for the system's trust store.</param>
 /// <param name="Nodes">The common names accepted at the Akka port. A trailing * matches a prefix, and an empty list accepts any
 /// name.</param>
-public sealed record TlsSettings(string Certificate, string Key, string? Authorities, IReadOnlyList<string> Nodes)
+internal sealed record TlsSettings(string Certificate, string Key, string? Authorities, IReadOnlyList<string> Nodes)
 {
     /// <returns>Null: the node has no certificate.</returns>
     public static TlsSettings? Read(SettingsReader at)

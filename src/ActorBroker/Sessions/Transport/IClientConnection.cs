@@ -3,8 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActorBroker.Sessions.Transport;
 
 /// <summary>The special results of <see cref="IClientConnection.Receive"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReceiveOutcome
+internal static class ReceiveOutcome
 {
     /// <summary>No bytes are available now.</summary>
     public const int Nothing = 0;
@@ -16,8 +15,7 @@ public static class ReceiveOutcome
 /// <summary>The byte stream of one client. One wait and one send may be in progress at a time. A lost connection is a result, not an
 /// exception, so that connection churn is cheap.</summary>
 /// <remarks>Owned by one session. The simulation substitutes its own implementation.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientConnection : IDisposable
+internal interface IClientConnection : IDisposable
 {
     /// <summary>The client's address, for logs.</summary>
     string Client { get; }
@@ -51,8 +49,7 @@ public interface IClientConnection : IDisposable
 }
 
 /// <summary>A bound address that clients connect to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientListener : IDisposable
+internal interface IClientListener : IDisposable
 {
     /// <summary>The name in the <see cref="ListenerSettings"/>.</summary>
     string Name { get; }

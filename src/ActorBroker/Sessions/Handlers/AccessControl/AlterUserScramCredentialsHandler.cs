@@ -2,7 +2,7 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 

@@ -1,35 +1,9 @@
-using System.ComponentModel;
-using System.Reflection;
-
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>What the analyzers cannot check by themselves: that they are set up, and that accidental API stays hidden.</summary>
-public sealed class PublicApiTests
+/// <summary>What the analyzer of banned calls cannot check by itself: that its lists are valid.</summary>
+public sealed class BannedSymbolsTests
 {
     public static TheoryData<string> BanLists => [.. Repository.Files("src/ActorBroker.Shared/BannedSymbols")];
-
-    [Fact]
-    public void A_public_type_that_the_embedding_API_does_not_lead_to_is_hidden_from_IntelliSense()
-    {
-        var broker = typeof(BrokerNode).Assembly;
-        HashSet<Type> api = [];
-        Array.ForEach([typeof(BrokerNode), typeof(ClusterRescue), typeof(NodeStartException)], Visit);
-
-        Assert.DoesNotContain(broker.GetExportedTypes(), type => !type.IsNested && !api.Contains(type) && !IsHidden(type));
-        Assert.True(IsHidden(typeof(ActorBroker.Partitions.SweepFolders)));
-
-        void Visit(Type type)
-        {
-            Array.ForEach(type.HasElementType ? [type.GetElementType()!] : type.GenericTypeArguments, Visit);
-            if (type.Assembly == broker && !IsHidden(type) && api.Add(type))
-            {
-                foreach (var method in type.GetMethods())
-                {
-                    Array.ForEach([method.ReturnType, .. method.GetParameters().Select(parameter => parameter.ParameterType)], Visit);
-                }
-            }
-        }
-    }
 
     /// <summary>The analyzer silently ignores a line that matches no symbol, so a typo would disable that ban.</summary>
     [Theory]
@@ -50,6 +24,4 @@ public sealed class PublicApiTests
             Assert.EndsWith(".", line.Split(';')[1], StringComparison.Ordinal);
         }
     }
-
-    private static bool IsHidden(Type type) => type.GetCustomAttribute<EditorBrowsableAttribute>()?.State == EditorBrowsableState.Never;
 }

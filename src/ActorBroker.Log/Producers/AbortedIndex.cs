@@ -13,7 +13,7 @@ namespace ActorBroker.Log;
 /// 24  8  last stable offset once the marker was appended
 /// 32  4  CRC-32C of all before
 /// </code></remarks>
-internal sealed class AbortedTransactions(ILogFiles files, string folder, SegmentList segments) : IDisposable
+internal sealed class AbortedIndex(ILogFiles files, string folder, SegmentList segments) : IDisposable
 {
     public const string FileName = "transactions.aborted";
 
