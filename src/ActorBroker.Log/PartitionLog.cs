@@ -47,7 +47,7 @@ internal sealed class PartitionLog : IDisposable
         else Damage.CutTail = opened.Facts.CutTail;
         Erasures = new LogErasures(this, files, _deferred);
         _truncator = new LogTruncator(opened, _writer, _start, _compactor, Erasures, _flushes, _reader, clock);
-        Waiting = WaitingRecords.Open(this, files, clock, opened.Facts.DelayedFrom);
+        DelayedRecords = WaitingRecords.Open(this, files, clock, opened.Facts.DelayedFrom);
     }
 
     public string Folder { get; }
@@ -72,7 +72,10 @@ internal sealed class PartitionLog : IDisposable
     public bool HasDeferredMaintenance => _deferred.IsPending;
 
     /// <summary>The delayed records, or null if there are none. Retention and compaction preserve the data that they need.</summary>
-    public WaitingRecords? Waiting { get; internal set; }
+    public WaitingRecords? DelayedRecords { get; internal set; }
+
+    /// <summary>The first offset that the delayed records still need; null if there are none.</summary>
+    public Offset? DelayedFrom => DelayedRecords?.Kept;
 
     /// <summary>What reads and checks have found damaged.</summary>
     public LogDamage Damage { get; }
@@ -491,7 +494,7 @@ internal sealed class PartitionLog : IDisposable
 
         if (Recovery.LostEnd is null) ConsumeLostTailMarker();
         _writtenEnd?.Close();
-        Waiting?.Save();
+        DelayedRecords?.Save();
         Dispose();
     }
 
@@ -502,7 +505,7 @@ internal sealed class PartitionLog : IDisposable
         _deferred.Close();
         _segments.Dispose();
         _writtenEnd?.Dispose();
-        Waiting?.Dispose();
+        DelayedRecords?.Dispose();
         _producers.Aborted?.Dispose();
     }
 
@@ -551,10 +554,10 @@ internal sealed class PartitionLog : IDisposable
         : FirstOpenTransaction;
 
     /// <summary>Plans the next compaction. A damaged log is not compacted until it is repaired. The control batches of delayed records
-    /// expire like transaction markers, but only below <c>Waiting.Kept</c>.</summary>
+    /// expire like transaction markers, but only below <c>DelayedRecords.Kept</c>.</summary>
     private CleaningPlan? PlanCleaning(CleaningRules rules) => Damage.Ranges.Count > 0
         ? null
-        : _compactor.Plan(Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, LastStable);
+        : _compactor.Plan(DelayedRecords?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = DelayedRecords.Kept } : rules, LastStable);
 
     private void BeforeControlBatch(BatchView batch)
     {
@@ -565,7 +568,7 @@ internal sealed class PartitionLog : IDisposable
     private int CountExpired(TimeSpan? age, long? bytes, Offset end)
     {
         // A follower's Kept can be below the start that its leader has set.
-        var kept = Waiting is null ? end : Offset.Max(Waiting.Kept, Offsets.Start);
+        var kept = DelayedRecords is null ? end : Offset.Max(DelayedRecords.Kept, Offsets.Start);
         end = Offset.Min(Offset.Min(end, Offsets.HighWatermark), kept);
         return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, Time());
     }

@@ -7,10 +7,10 @@ namespace ActorBroker.Raft;
 /// <param name="Vote">The candidate that it voted for in that epoch, or null.</param>
 /// <param name="CommitHint">Every entry before this index was committed and durable on this replica. May be stale.</param>
 /// <param name="Memberships">In ascending order of index. The last one whose entry is in the log is in effect.</param>
-/// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
+/// <param name="PendingReset">A pending log reset, with the membership that applies if the reset completed.</param>
 /// <param name="Power">Tracks possible data loss from power failures.</param>
 internal sealed record HardState(
-    int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null,
+    int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? PendingReset = null,
     PowerLoss Power = default)
 {
     /// <summary>The log's entries that take no offset, see <see cref="RaftCore.StoresControlInHardState"/>.</summary>
@@ -58,7 +58,7 @@ internal sealed record HardState(
     /// <param name="epoch">Higher than any epoch that may have had a leader.</param>
     public HardState Alone(ReplicaId self, int epoch)
     {
-        Check.That(epoch > Epoch && StartingOver is null);
+        Check.That(epoch > Epoch && PendingReset is null);
         return this with { Epoch = epoch, Vote = self, Memberships = [Memberships[0] with { Membership = new Membership([self]) }] };
     }
 

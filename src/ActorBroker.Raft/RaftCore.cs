@@ -86,7 +86,7 @@ internal sealed class RaftCore
     /// Whether the replica is quiesced: it sends nothing and needs no ticks. Any call may change this, but <see cref="Tick"/> can only set
     /// it.
     /// </summary>
-    public bool IsQuiet => _state.IsQuiesced;
+    public bool IsQuiesced => _state.IsQuiesced;
 
     /// <summary>The current hard state. Its commit hint is up to date, so storing it at a clean shutdown saves the next leader a
     /// no-op.</summary>
@@ -132,11 +132,11 @@ internal sealed class RaftCore
     }
 
     /// <summary>Advances time. Call it at a steady rate, the same on all replicas of the group. Not needed while
-    /// <see cref="IsQuiet"/>.</summary>
+    /// <see cref="IsQuiesced"/>.</summary>
     public void Tick()
     {
         Check.That(Effects.IsEmpty);
-        if (Role == RaftRole.Stopped || IsQuiet)
+        if (Role == RaftRole.Stopped || IsQuiesced)
         {
             return;
         }
@@ -467,7 +467,7 @@ internal sealed class RaftCore
     public IReadOnlyList<FollowerStatus> Followers => Role != RaftRole.Leader ? [] : [.. Leadership.Replication.Followers.Select(
         follower => new FollowerStatus(
             follower.Id, follower.State, OffsetAt(follower.MatchEnd),
-            IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.LastContactAt))];
+            IsQuiesced && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.LastContactAt))];
 
     private long OffsetAt(long index) => _state.Log.OffsetAt(index);
 

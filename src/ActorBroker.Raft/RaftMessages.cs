@@ -89,11 +89,11 @@ internal sealed record InstallRequest(
 /// <param name="HintEpoch">If diverged, the epoch of the entry before <paramref name="EndOffset"/>.</param>
 /// <param name="SentAt">The tick of the latest request received in this epoch; −1 in response to a request from a stale epoch.</param>
 /// <param name="PowerCuts">The sender's <see cref="PowerLoss.Cuts"/>. A response from before its latest power loss is invalid.</param>
-/// <param name="IsQuiet">The sender is quiesced and expects no more heartbeats.</param>
+/// <param name="IsQuiesced">The sender is quiesced and expects no more heartbeats.</param>
 internal sealed record AppendResponse(
     ReplicaId From, ReplicaId To, int Epoch, AppendOutcome Outcome, long RequestOffset, long EndOffset, int HintEpoch, long SentAt,
     int PowerCuts = 0,
-    bool IsQuiet = false)
+    bool IsQuiesced = false)
     : RaftMessage(From, To, Epoch);
 
 internal enum AppendOutcome

@@ -15,7 +15,7 @@ internal sealed class RaftState
         options.Verify();
         (Self, Options, Random) = (self, options, random);
         (Epoch, Vote) = (stored.Epoch, stored.Vote);
-        var point = stored.StartingOver?.FirstRecord <= log.Start ? stored.StartingOver : null;    // only if the log reset completed
+        var point = stored.PendingReset?.FirstRecord <= log.Start ? stored.PendingReset : null;    // only if the log reset completed
         var controls = point is null ? stored.Controls.Recover(log) : ControlEntries.At(point);
         Log = new RaftLog(log, controls, stored.CommitHint);
         Check.That(Epoch >= 0);
@@ -27,7 +27,7 @@ internal sealed class RaftState
         Power = log.MayLackTail ? stored.Power with { Cuts = checked(stored.Power.Cuts + 1), MayLackTail = true } : stored.Power;
         Role = PassiveRole;
         // State that the recovered log does not confirm must be durably discarded before its index is reused.
-        _mustPersist = stored.StartingOver is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail
+        _mustPersist = stored.PendingReset is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail
             || controls != stored.Controls;
     }
 

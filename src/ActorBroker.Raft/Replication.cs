@@ -108,7 +108,7 @@ internal sealed class Replication(RaftState state)
 
         follower.RecordResponse(state.Now, IsNewEpoch ? response.SentAt : -1);
 
-        follower.IsQuiesced = response.IsQuiet && response.EndOffset == state.Log.End
+        follower.IsQuiesced = response.IsQuiesced && response.EndOffset == state.Log.End
             && (response.SentAt >= _quiescingSince || !IsNewEpoch);
         switch (response.Outcome)
         {

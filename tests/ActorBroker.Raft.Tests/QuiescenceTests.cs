@@ -13,10 +13,10 @@ public sealed class QuiescenceTests
         var core = Leader(Options);
         RespondToHeartbeats(core, ticks: 8, Two);
 
-        Assert.False(core.IsQuiet);
+        Assert.False(core.IsQuiesced);
 
         RespondToHeartbeats(core, ticks: 8, Two, Three);
-        Assert.True(core.IsQuiet);
+        Assert.True(core.IsQuiesced);
 
         core.Tick();
         Assert.True(core.Effects.IsEmpty);
@@ -28,10 +28,10 @@ public sealed class QuiescenceTests
         var core = Leader(Options);
         core.PeerLost(3);
         RespondToHeartbeats(core, ticks: 8, Two);
-        Assert.True(core.IsQuiet);
+        Assert.True(core.IsQuiesced);
 
         core.PeerLost(2);
-        Assert.False(core.IsQuiet);
+        Assert.False(core.IsQuiesced);
 
         Tick(core, 10);
         Assert.Equal(RaftRole.Follower, core.Role);
@@ -42,12 +42,12 @@ public sealed class QuiescenceTests
     {
         var core = Leader(Options);
         var last = RespondToHeartbeats(core, ticks: 8, Two, Three);
-        Assert.Equal((true, 0), (core.IsQuiet, core.LeaseTicks));
+        Assert.Equal((true, 0), (core.IsQuiesced, core.LeaseTicks));
 
         core.Propose(1);
         Drain(core);
         Step(core, last);
-        Assert.Equal((false, 0), (core.IsQuiet, core.LeaseTicks));
+        Assert.Equal((false, 0), (core.IsQuiesced, core.LeaseTicks));
 
         RespondToHeartbeats(core, ticks: 2, Two);
         Assert.True(core.LeaseTicks > 0);
@@ -60,7 +60,7 @@ public sealed class QuiescenceTests
 
         RespondToHeartbeats(core, ticks: 32, () => mark = steps++ == markAt ? core.MarkLeadership() : mark, Two, Three);
 
-        Assert.Equal((true, true), (core.HasLedSince(mark), core.IsQuiet));
+        Assert.Equal((true, true), (core.HasLedSince(mark), core.IsQuiesced));
     });
 
     [Fact]
@@ -71,10 +71,10 @@ public sealed class QuiescenceTests
         core.PeerLost(3);
         Step(core, Heartbeat(epoch: 1) with { SentAt = 5 });    // overtaken by the final heartbeat
         Assert.False(Vote(core, Three, epoch: 2).IsGranted);
-        Assert.True(core.IsQuiet);
+        Assert.True(core.IsQuiesced);
 
         core.PeerLost(1);
-        Assert.False(core.IsQuiet);
+        Assert.False(core.IsQuiesced);
         Assert.Equal(RaftRole.Follower, core.Role);
         Tick(core, 9);
         Assert.False(Vote(core, Three, epoch: 2).IsGranted);    // as if the leader's last heartbeat had arrived on activation
@@ -83,7 +83,7 @@ public sealed class QuiescenceTests
 
         var other = QuiescedFollower();
         Step(other, Heartbeat(epoch: 1) with { SentAt = 7 });
-        Assert.False(other.IsQuiet);
+        Assert.False(other.IsQuiesced);
     }
 
     [Fact]
@@ -93,16 +93,16 @@ public sealed class QuiescenceTests
         var warned = Core(Two);
         warned.PeerLost(1);
         Step(warned, last);
-        Assert.False(warned.IsQuiet);
+        Assert.False(warned.IsQuiesced);
 
         var behind = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 3, [new(1, 0)]));
-        Assert.False(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 2 })).IsQuiet);
-        Assert.True(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
+        Assert.False(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 2 })).IsQuiesced);
+        Assert.True(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiesced);
 
         // Has a record that its leader never had.
         var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));
         Assert.True(
-            Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
+            Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiesced);
     }
 
     [Fact]
@@ -121,10 +121,10 @@ public sealed class QuiescenceTests
         var request = new VoteRequest(new ReplicaId(9), One, core.Epoch, core.Epoch + 1, 1, 0, IsPreVote: true, IsTransfer: false);
 
         Step(core, request);
-        Assert.True(core.IsQuiet);
+        Assert.True(core.IsQuiesced);
 
         Step(core, request with { From = Two });
-        Assert.False(core.IsQuiet);
+        Assert.False(core.IsQuiesced);
         Tick(core, 1);
         core.Tick();
         Assert.Equal(2, Drain(core).OfType<Send>().Count(send => send.Message is AppendRequest { IsLast: false }));
@@ -134,7 +134,7 @@ public sealed class QuiescenceTests
     {
         var core = Core(Two, options: Options);
         Step(core, Heartbeat(epoch: 1) with { SentAt = 6, IsLast = true });
-        Assert.True(core.IsQuiet);
+        Assert.True(core.IsQuiesced);
         return core;
     }
 
@@ -154,7 +154,7 @@ public sealed class QuiescenceTests
             {
                 response = new AppendResponse(
                     request.To, One, core.Epoch, AppendOutcome.Matched, request.FromOffset, request.FromOffset, EpochHistory.None,
-                    request.SentAt, IsQuiet: request.IsLast);
+                    request.SentAt, IsQuiesced: request.IsLast);
                 beforeStep();
                 Step(core, response);
             }

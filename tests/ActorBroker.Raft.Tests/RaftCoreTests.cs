@@ -296,7 +296,7 @@ public sealed class RaftCoreTests
 
         core.StartOverFailed(10);
 
-        Assert.Null(Drain(core).OfType<PersistHardState>().Last().State.StartingOver);
+        Assert.Null(Drain(core).OfType<PersistHardState>().Last().State.PendingReset);
         Assert.Contains(Step(core, install), effect => effect is StartOver);
     }
 

@@ -19,7 +19,7 @@ mtype = { NotStarted, Follower, Candidate, Leader, Connected, Broken, Lost };
 typedef Core {
     mtype role;
     byte epoch, leader, end, quiet;
-    byte ending, matched, confirmed;    /* a leader's: IsEnding, the followers that have its log, those that answered IsQuiet */
+    byte ending, matched, confirmed;    /* a leader's: IsEnding, the followers that have its log, those that answered IsQuiesced */
     mtype link[N]                       /* Broken: the link has failed, but PeerLost is not reported yet */
 };
 

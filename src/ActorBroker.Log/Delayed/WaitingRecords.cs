@@ -164,7 +164,7 @@ internal sealed class WaitingRecords : IDisposable
 
     /// <summary>Advances <see cref="Kept"/> to the offset found by <see cref="BeginLetGo"/>, unless <see cref="NeedsFlush"/> is set: a
     /// stored delayed record must not be deleted before its delivered copy is flushed, or a power loss could lose both. Clears
-    /// <see cref="PartitionLog.Waiting"/> if nothing is pending.</summary>
+    /// <see cref="PartitionLog.DelayedRecords"/> if nothing is pending.</summary>
     /// <returns>False if it was not begun or a flush is still needed.</returns>
     public bool TryLetGo()
     {
@@ -176,7 +176,7 @@ internal sealed class WaitingRecords : IDisposable
             _folder.Delete();
             _files.DeleteFile(FilePath);
             _files.FlushFolder(_log.Folder);
-            _log.Waiting = null;
+            _log.DelayedRecords = null;
         }
         else if (trim.Oldest > Kept)
         {
@@ -209,16 +209,16 @@ internal sealed class WaitingRecords : IDisposable
     internal static void BeforeAppend(PartitionLog log, ILogFiles files, TimeProvider clock, BatchView batch)
     {
         if (!DelayControlBatch.TryRead(batch, out _)) return;
-        if (log.Waiting is null)
+        if (log.DelayedRecords is null)
         {
             // Start at the high watermark, because uncommitted batches may be truncated and replaced.
             var waiting = new WaitingRecords(log, files, clock, log.Offsets.HighWatermark);
             waiting.ResetIndex();
             waiting.WriteCheckpoint(waiting.Kept);
-            log.Waiting = waiting;
+            log.DelayedRecords = waiting;
         }
 
-        log.Waiting._lastEnd = batch.NextOffset;
+        log.DelayedRecords._lastEnd = batch.NextOffset;
     }
 
     internal void Save()

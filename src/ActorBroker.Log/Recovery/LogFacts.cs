@@ -37,9 +37,9 @@ internal sealed record LogFacts(Offset Start, Offset FirstBatch, Offset FirstSeg
     public LogFacts Refresh(PartitionLog log, ProducerTable producers)
     {
         var (start, segment) = (log.Offsets.Start, log.Segments.First.BaseOffset);
-        if ((Start, FirstSegment, DelayedFrom, CutTail) == (start, segment, log.Waiting?.Kept, log.Damage.CutTail)) return this;
+        if ((Start, FirstSegment, DelayedFrom, CutTail) == (start, segment, log.DelayedRecords?.Kept, log.Damage.CutTail)) return this;
         var earlier = producers.Before(segment, ProducersMax);
-        return new(start, log.FirstBatch, segment, log.Waiting?.Kept, log.Damage.CutTail)
+        return new(start, log.FirstBatch, segment, log.DelayedRecords?.Kept, log.Damage.CutTail)
         {
             Producers = earlier.Count > 0 ? ProducerSnapshot.Encode(earlier, segment) : [],
         };

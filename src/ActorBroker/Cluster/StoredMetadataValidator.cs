@@ -97,7 +97,7 @@ internal static class StoredMetadataValidator
 
     private static string? ProblemOf(ReplicaState state)
     {
-        IEnumerable<StoredMembership> memberships = state.StartingOver is { } over
+        IEnumerable<StoredMembership> memberships = state.PendingReset is { } over
             ? [.. state.Memberships, over.Membership]
             : state.Memberships;
         return state.Controls?.IsValid() == false ? "the control entries are incomplete or out of order"

@@ -103,7 +103,7 @@ internal static class AppendCoding
         writer.WriteInt32(response.HintEpoch);
         writer.WriteInt64(response.SentAt);
         writer.WriteInt32(response.PowerCuts);
-        writer.WriteBool(response.IsQuiet);
+        writer.WriteBool(response.IsQuiesced);
         writer.WriteUnsignedVarInt(0);
     }
 
@@ -131,7 +131,7 @@ internal static class AppendCoding
     {
         var response = new AppendResponse(
             from, to, epoch, (AppendOutcome)reader.ReadInt8(), RequestOffset: reader.ReadInt64(), EndOffset: reader.ReadInt64(),
-            HintEpoch: reader.ReadInt32(), SentAt: reader.ReadInt64(), PowerCuts: reader.ReadInt32(), IsQuiet: reader.ReadBool());
+            HintEpoch: reader.ReadInt32(), SentAt: reader.ReadInt64(), PowerCuts: reader.ReadInt32(), IsQuiesced: reader.ReadBool());
         return reader.ReadInt8() == 0 && Enum.IsDefined(response.Outcome) ? response : null;
     }
 }

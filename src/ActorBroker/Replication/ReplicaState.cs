@@ -12,10 +12,8 @@ namespace ActorBroker.Replication;
 internal sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint,
     StoredMembership[] Memberships,
-    StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
+    [property: JsonPropertyName("StartingOver")] StoredStartOver? PendingReset, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
 {
-    internal StoredStartOver? PendingReset => StartingOver;
-
     [JsonPropertyName("Controls")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -45,7 +43,7 @@ internal sealed record ReplicaState(
         state.Vote is { } vote ? StoredReplica.Of(vote) : null,
         state.CommitHint,
         [.. state.Memberships.Select(StoredMembership.Of)],
-        state.StartingOver is { } over ? StoredStartOver.Of(over) : null,
+        state.PendingReset is { } over ? StoredStartOver.Of(over) : null,
         boot,
         state.Power == default ? null : StoredPowerLoss.Of(state.Power))
     {
@@ -57,7 +55,7 @@ internal sealed record ReplicaState(
         Vote?.ToReplica(),
         CommitHint,
         [.. Memberships.Select(membership => membership.ToMembership())],
-        StartingOver?.ToPoint(),
+        PendingReset?.ToPoint(),
         Power?.ToPowerLoss() ?? default)
     {
         Controls = Controls?.ToControls() ?? ControlEntries.None,

@@ -53,7 +53,7 @@ public sealed class WaitingRecordsTests : IDisposable
 
         Assert.Equal(expected.Values, released);
         DeleteDeliveredSegments();
-        Assert.Null(_log.Waiting);
+        Assert.Null(_log.DelayedRecords);
         Assert.DoesNotContain(_fixture.Disk.Contents().Keys, path => path.Contains("waiting", StringComparison.Ordinal));
     }
 
@@ -61,13 +61,13 @@ public sealed class WaitingRecordsTests : IDisposable
     public void A_release_marker_without_its_records_releases_nothing()
     {
         Write(DelayedBatch(isFollowed: false, Due("a")));
-        Write(_log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false).Note);
+        Write(_log.DelayedRecords!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false).Note);
         Crash(CrashKind.LoseNothing);
 
-        Assert.False(_log.Waiting.IsReadyIn(_epoch, out var closing));
+        Assert.False(_log.DelayedRecords.IsReadyIn(_epoch, out var closing));
         Write(closing!);
         Assert.Equal(["a"], ReleaseDue());
-        Assert.Equal(0, _log.Waiting.Count);
+        Assert.Equal(0, _log.DelayedRecords.Count);
     }
 
     [Fact]
@@ -89,17 +89,17 @@ public sealed class WaitingRecordsTests : IDisposable
 
         Write(DelayedBatch(isFollowed: true, Due(new string('k', keyBytes))));
 
-        Assert.True(_log.Waiting!.CatchUp());
-        Assert.Equal(0, _log.Waiting.Count);
+        Assert.True(_log.DelayedRecords!.CatchUp());
+        Assert.Equal(0, _log.DelayedRecords.Count);
         Write(LogFixture.Produced(7, 0, 0));
-        Assert.Equal(1, _log.Waiting.Count);
+        Assert.Equal(1, _log.DelayedRecords.Count);
     }
 
     [Fact]
     public void A_release_marker_does_not_cover_records_delayed_while_it_was_in_flight()
     {
         Write(DelayedBatch(isFollowed: false, Due("a")));
-        var release = _log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false);
+        var release = _log.DelayedRecords!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false);
         _fixture.Clock.AdjustTime(_fixture.Clock.GetUtcNow().AddSeconds(-10));
         Write(DelayedBatch(isFollowed: false, Due("earlier")));
         Write(release.Records!, release.Note);
@@ -115,8 +115,8 @@ public sealed class WaitingRecordsTests : IDisposable
         ReleaseDue();
 
         // BeginLetGo and TryLetGo unpin the part of the log whose delayed records have all been delivered.
-        _log.Waiting!.BeginLetGo();
-        Assert.False(_log.Waiting.TryLetGo());
+        _log.DelayedRecords!.BeginLetGo();
+        Assert.False(_log.DelayedRecords.TryLetGo());
 
         _fixture.Crash(CrashKind.LoseUnflushed);
         Reopen();
@@ -218,17 +218,17 @@ public sealed class WaitingRecordsTests : IDisposable
     private void Commit()
     {
         _log.Offsets.Committed(_log.Offsets.End);
-        for (var steps = 0; _log.Waiting?.CatchUp() == false; steps++) Assert.InRange(steps, 0, 100);
+        for (var steps = 0; _log.DelayedRecords?.CatchUp() == false; steps++) Assert.InRange(steps, 0, 100);
     }
 
     private List<string> ReleaseDue() => ReleaseDue([]);
 
     private List<string> ReleaseDue(List<string> values)
     {
-        while (_log.Waiting?.NextDueMs(Destination.Partition) <= _fixture.Clock.NowMs)
+        while (_log.DelayedRecords?.NextDueMs(Destination.Partition) <= _fixture.Clock.NowMs)
         {
-            Assert.True(_log.Waiting.IsReadyIn(_epoch, out _));
-            var release = _log.Waiting.Take(Destination.Partition, _fixture.Clock.NowMs, 4000, null, isStamped: false);
+            Assert.True(_log.DelayedRecords.IsReadyIn(_epoch, out _));
+            var release = _log.DelayedRecords.Take(Destination.Partition, _fixture.Clock.NowMs, 4000, null, isStamped: false);
             Write(release.Records ?? release.Note, release.Records is null ? null : release.Note);
             values.AddRange(LogFixture.Records(release.Records).Select(record => record.Value));
         }
@@ -238,9 +238,9 @@ public sealed class WaitingRecordsTests : IDisposable
 
     private void UnpinDelivered()
     {
-        _log.Waiting!.BeginLetGo();
+        _log.DelayedRecords!.BeginLetGo();
         _log.Flush();
-        Assert.True(_log.Waiting.TryLetGo());
+        Assert.True(_log.DelayedRecords.TryLetGo());
     }
 
     private void DeleteDeliveredSegments()

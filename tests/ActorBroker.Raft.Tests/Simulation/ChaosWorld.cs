@@ -179,7 +179,7 @@ internal sealed class ChaosWorld : World
 
         RunUntil(
             () => Leader is { } leader
-                && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiet),
+                && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiesced),
             ticks: 100,
             "members do not quiesce");
         Count("Quiet");

@@ -23,7 +23,7 @@ internal static class MessageText
                 + $"{response.HintEpoch}",
         AppendResponse response =>
             $"epoch {response.Epoch}: {response.Outcome} at {response.RequestOffset}, durable to "
-                + $"{response.EndOffset}{(response.IsQuiet ? ", quiet" : "")}",
+                + $"{response.EndOffset}{(response.IsQuiesced ? ", quiet" : "")}",
         TimeoutNow now => $"epoch {now.Epoch}: stand now, all is committed to {now.Commit}",
         _ => message.ToString(),
     };

@@ -195,7 +195,7 @@ internal sealed class SimNode
 
     public void Tick()
     {
-        if (!IsAlive || Core.IsQuiet)
+        if (!IsAlive || Core.IsQuiesced)
         {
             return;
         }
@@ -274,7 +274,7 @@ internal sealed class SimNode
         }
 
         _world.CountStep();
-        var wasQuiescedBefore = core.IsQuiet;
+        var wasQuiescedBefore = core.IsQuiesced;
         core.StoresControlInHardState = _world.StoresControlInHardState(Id);
         input(core);
         while (IsAlive && core.Effects.TryTake(out var effect))
@@ -296,7 +296,7 @@ internal sealed class SimNode
         if (IsAlive)
         {
             _world.Checker.AfterStep(this, _world.HasSteadyClocks);
-            if (core.IsQuiet != wasQuiescedBefore) _world.Trace($"{Id} {(wasQuiescedBefore ? "is awake" : "is quiet")}");
+            if (core.IsQuiesced != wasQuiescedBefore) _world.Trace($"{Id} {(wasQuiescedBefore ? "is awake" : "is quiet")}");
         }
     }
 

@@ -102,7 +102,7 @@ internal static class ControllerSamples
         new VoteResponse(Two, One, 3, 4, true, true, MayLackTail: true, LossEpoch: 2),
         new AppendRequest(One, Two, 3, 5, 1, 8, 2, [Group], 4, 1, 77, RegainedAfter: 3, LossEpoch: 2, IsLast: true),
         new InstallRequest(One, Two, 3, 10, [new EpochStart(1, 0), new EpochStart(2, 4)], Group, 78, LossEpoch: 2),
-        new AppendResponse(Two, One, 3, AppendOutcome.Diverged, 5, 4, 1, -1, PowerCuts: 3, IsQuiet: true),
+        new AppendResponse(Two, One, 3, AppendOutcome.Diverged, 5, 4, 1, -1, PowerCuts: 3, IsQuiesced: true),
         new TimeoutNow(One, Two, 3, 100),
     ];
 

@@ -83,14 +83,14 @@ public sealed class HeldFormatLogTests
         var disk = new GoldenDisk(golden);
         using var log = Open(disk, Settings);
         Append(log, Delayed(new(Destination.DeadLetters, NowMs + 1, 2, Cancels: false), count: 1));
-        log.Waiting!.CatchUp();
-        golden.Add("release marker", log.Waiting.Take(Destination.DeadLetters, NowMs + 9, 1000, null, isStamped: false).Note);
-        log.Waiting.PutBack(Destination.DeadLetters);
+        log.DelayedRecords!.CatchUp();
+        golden.Add("release marker", log.DelayedRecords.Take(Destination.DeadLetters, NowMs + 9, 1000, null, isStamped: false).Note);
+        log.DelayedRecords.PutBack(Destination.DeadLetters);
         disk.AddChanges("delayed");
 
         Append(log, Delayed(new(Destination.Partition, NowMs + 3, 4, Cancels: false), EnoughForASortedRun));
         Append(log, Delayed(new(Destination.Partition, NowMs + 5, 6, Cancels: true), count: 1));
-        Assert.True(log.Waiting.CatchUp());
+        Assert.True(log.DelayedRecords.CatchUp());
         log.Close();
         disk.AddChanges("closed");
         golden.Verify();

@@ -17,7 +17,7 @@ public sealed class AppendCodingTests
     [
         Request,
         Request with { ControlsBefore = 9, IsLast = false },
-        new AppendResponse(Follower, Leader, 3, AppendOutcome.Matched, 50, 58, 4, 77, 5, IsQuiet: true),
+        new AppendResponse(Follower, Leader, 3, AppendOutcome.Matched, 50, 58, 4, 77, 5, IsQuiesced: true),
         new AppendResponse(Follower, Leader, 3, AppendOutcome.OldEpoch, long.MaxValue, 0, -1, -1),
     ];
 

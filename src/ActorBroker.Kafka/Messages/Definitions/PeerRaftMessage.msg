@@ -51,7 +51,7 @@ data PeerRaftMessage versions=0 flexible=0+
     HintEpoch int32 0+
     SentAt int64 0+
     PowerCuts int32 0+
-    IsQuiet bool 0+
+    IsQuiesced bool 0+
   TimeoutNow TimeoutNow 0+ tag=5:0+
     Commit int64 0+
   ControlsBefore int64 0+ tag=6:0+ default=0

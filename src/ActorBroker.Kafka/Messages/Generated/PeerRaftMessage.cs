@@ -701,7 +701,7 @@ internal sealed class PeerRaftMessage
 
         public int PowerCuts { get; set; }
 
-        public bool IsQuiet { get; set; }
+        public bool IsQuiesced { get; set; }
 
         public static AppendResponseData Read(ref WireReader reader, short version)
         {
@@ -718,7 +718,7 @@ internal sealed class PeerRaftMessage
 
             message.PowerCuts = reader.ReadInt32();
 
-            message.IsQuiet = reader.ReadBool();
+            message.IsQuiesced = reader.ReadBool();
 
             reader.SkipTags();
 
@@ -739,7 +739,7 @@ internal sealed class PeerRaftMessage
 
             writer.WriteInt32(PowerCuts);
 
-            writer.WriteBool(IsQuiet);
+            writer.WriteBool(IsQuiesced);
 
             writer.WriteUnsignedVarInt(0);
 

@@ -93,7 +93,7 @@ internal sealed class DamagedMetadata
             Vote = theirs.Epoch > _stored.Epoch ? null : _stored.Vote,
             CommitHint = peer.Start,
             Memberships = theirs.Memberships,
-            StartingOver = null,
+            PendingReset = null,
             Power = powerLossEpoch == 0
                 ? _stored.Power
                 : (_stored.Power ?? new StoredPowerLoss(0, false, 0)) with { Epoch = powerLossEpoch },
