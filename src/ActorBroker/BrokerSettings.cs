@@ -22,16 +22,13 @@ using Akka.Configuration;
 namespace ActorBroker;
 
 /// <summary>broker.* – documented in reference.conf, where the defaults are. Read once, at the start.</summary>
-/// <remarks><c>Door</c> holds the settings of the gateway for Akka applications (<c>broker.gateway</c>). <c>HttpConsoleServesStrangers</c>
-/// is <c>broker.http.console-allow-remote</c>. The code reads the two settings by their aliases, <c>door</c> and
-/// <c>console-for-strangers</c>.</remarks>
 internal sealed record BrokerSettings(
     NodeId NodeId,
     string DataDir,
     string? Rack,
     KafkaSettings Kafka,
     SecuritySettings Security,
-    DoorSettings Door,
+    DoorSettings Gateway,
     string HttpHost,
     int HttpPort,
     bool HttpUsesTls,
@@ -60,8 +57,6 @@ internal sealed record BrokerSettings(
     /// <summary>Whether the node records events and their causes.</summary>
     public bool KeepsEvents { get; init; }
 
-    internal DoorSettings Gateway => Door;
-
     internal ObjectStoreSettings ObjectStore { get => field ?? ObjectStoreSettings.Default; init; }
 
     internal ClockSettings Clock { get; init; } = null!;
@@ -86,13 +81,13 @@ internal sealed record BrokerSettings(
             Rack: at.OptionalText("rack"),
             Kafka: KafkaSettings.Read(at.At("kafka")),
             Security: SecuritySettings.Read(at.At("security"), proxy.Origin),
-            Door: DoorSettings.Read(at.At("door")),
+            Gateway: DoorSettings.Read(at.At("gateway")),
             HttpHost: at.At("http").Text("host"),
             HttpPort: at.At("http").Count("port", -1, 65535),
             HttpUsesTls: at.At("http").Flag("tls"),
             HttpConnectionsMax: at.At("http").Count("connections-max", 1, 100_000),
             HttpHasConsole: at.At("http").Flag("console"),
-            HttpConsoleServesStrangers: at.At("http").Flag("console-for-strangers"),
+            HttpConsoleServesStrangers: at.At("http").Flag("console-allow-remote"),
             AutoCreateTopics: topics.Flag("auto-create"),
             DefaultPartitions: topics.Count("default-partitions", 1, partitionsMax),
             DefaultReplicas: DefaultReplicationFactor.Read(topics),

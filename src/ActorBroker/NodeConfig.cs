@@ -81,9 +81,7 @@ internal static class NodeConfig
     public static NodeStartException InvalidSettingError(SettingsException cause, BrokerNodeOptions options)
     {
         var place = Read(options).LastOrDefault(document => document.Config.HasPath(cause.Key))?.LocationOf(cause.Key.Split('.'));
-        var standard = string.Join('.', SettingAliases.ToStandard(cause.Key.Split('.')));
-        var message = standard == cause.Key ? cause.Message : $"{cause.Message} (this setting is also named {standard})";
-        return new NodeStartException(place is null ? message : $"{place}: {message}", cause);
+        return new NodeStartException(place is null ? cause.Message : $"{place}: {cause.Message}", cause);
     }
 
     /// <summary>Appends the last known peers to the seeds, and adds the Akka role that carries the node ID.</summary>
@@ -155,8 +153,7 @@ internal static class NodeConfig
         }
     }
 
-    private static HoconDocument Parse(HoconSource source) =>
-        OrStartError(() => new HoconDocument(source, Defaults, SettingAliases.ToReleased));
+    private static HoconDocument Parse(HoconSource source) => OrStartError(() => new HoconDocument(source, Defaults));
 
     private static T OrStartError<T>(Func<T> read)
     {

@@ -1,6 +1,6 @@
-using ActorBroker.Configuration;
 using ActorBroker.Log.Files;
 using ActorBroker.Membership;
+using ActorBroker.Sessions;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Storage;
 using Akka.Actor;
@@ -19,8 +19,7 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
     public static async Task<StartChecks> RunAsync(
         Config config, BrokerSettings settings, string? temporaryFolder, ILogFiles files, CancellationToken cancellationToken)
     {
-        List<string> warnings = [.. RemovedSettings.Warnings(config)];
-        warnings.AddRange(settings.Kafka.Listeners.Select(listener => listener.HostWarning).OfType<string>());
+        var warnings = settings.Kafka.Listeners.Where(listener => listener.BindsAllImplicitly).Select(WarningOfAllAddresses).ToList();
         if (OpenFileLimit.Allowed is { } allowed && OpenFileLimit.WarningFor(settings.OpenFilesMax, allowed) is { } tooFew)
         {
             warnings.Add(tooFew);
@@ -69,4 +68,8 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
             throw new NodeStartException($"{IncompatiblePeerActor.UpgradeAdvice(legacy)}. This node's data is unchanged");
         }
     }
+
+    private static string WarningOfAllAddresses(ListenerSettings listener) =>
+        $"broker.kafka.listeners.{listener.Name} binds all addresses, because it advertises {listener.AdvertisedHost} and has no host. "
+        + $"Set broker.kafka.listeners.{listener.Name}.host to one address, or to {listener.Host} to confirm this.";
 }

@@ -1,5 +1,4 @@
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Node.Tests;
 
@@ -8,42 +7,28 @@ namespace ActorBroker.Node.Tests;
 public sealed class StandardNamesTests
 {
     [Theory]
-    [InlineData("broker.gateway.requests-max", "broker.door.requests-max")]
-    [InlineData("broker.http.console-allow-remote", "broker.http.console-for-strangers")]
-    [InlineData("broker.partition.active-max", "broker.partition.awake-max")]
-    [InlineData("broker.cluster.reassignments-max", "broker.cluster.moves-max")]
-    [InlineData("broker.cluster.reassignments-per-node-max", "broker.cluster.moves-per-node-max")]
-    [InlineData("broker.cluster.reassignment-timeout", "broker.cluster.move-timeout")]
-    [InlineData("broker.cluster.reassignment-retry-delay", "broker.cluster.move-retry-delay")]
-    public void Either_name_of_a_setting_overrides_the_other_in_a_weaker_source(string standard, string released)
-    {
-        Assert.Equal("7", NodeConfig.Build(new() { Config = $"{released} = 5", Set = [$"{standard}=7"] }).GetString(released));
-        Assert.Equal("7", NodeConfig.Build(new() { Config = $"{standard} = 5", Set = [$"{released}=7"] }).GetString(released));
-    }
+    [InlineData("broker.door", "gateway")]
+    [InlineData("broker.http.console-for-strangers", "console-allow-remote")]
+    [InlineData("broker.partition.awake-max", "active-max")]
+    [InlineData("broker.cluster.moves-max", "reassignments-max")]
+    [InlineData("broker.cluster.moves-per-node-max", "reassignments-per-node-max")]
+    [InlineData("broker.cluster.move-timeout", "reassignment-timeout")]
+    [InlineData("broker.cluster.move-retry-delay", "reassignment-retry-delay")]
+    public void A_nonstandard_setting_is_refused_with_a_choice_that_has_the_standard_name(string setting, string standard) =>
+        Assert.Matches($"line 1: {setting} is unknown. (The|Similar) names in [a-z.]+:.* {standard}[,.]", ErrorOf($"{setting} = 1"));
 
-    [Fact]
-    public void An_aliased_section_merges_and_can_be_referenced()
-    {
-        var config = NodeConfig.Build(new()
-        {
-            Config = "broker { gateway.user = shop, door { enabled = off, user = other }, rack = ${broker.gateway.user} }",
-        });
-
-        Assert.Equal(("shop", "shop"), (config.GetString("broker.door.user"), config.GetString("broker.rack")));
-        Assert.False(config.GetBoolean("broker.door.enabled", true));
-    }
-
-    [Fact]
-    public void An_invalid_value_of_an_alias_is_reported_with_its_line()
-    {
-        var options = new BrokerNodeOptions { Config = "\nbroker.cluster.reassignments-max = many", DataFolder = "unused" };
-
-        var invalid = Assert.Throws<SettingsException>(() => BrokerSettings.Read(NodeConfig.Build(options)));
-
-        Assert.StartsWith("configuration line 2: ", NodeConfig.InvalidSettingError(invalid, options).Message, StringComparison.Ordinal);
-        Assert.Contains(
-            "broker.cluster.reassignments-max", NodeConfig.InvalidSettingError(invalid, options).Message, StringComparison.Ordinal);
-    }
+    [Theory]
+    [InlineData("broker.name")]
+    [InlineData("broker.sessions.sessions-max")]
+    [InlineData("broker.partition.move-part-bytes")]
+    [InlineData("broker.partition.move-bytes-per-second")]
+    [InlineData("broker.partition.move-request-timeout")]
+    [InlineData("broker.partition.move-stall-timeout")]
+    [InlineData("broker.partition-journal-0.class")]
+    [InlineData("broker.metadata-journal.class")]
+    [InlineData("broker.snapshot-store.class")]
+    public void A_name_that_is_no_typing_error_is_not_corrected_to_another_setting(string setting) =>
+        Assert.Matches("is unknown. (The|Similar) names in .* See docs/reference/settings.md$", ErrorOf($"{setting} = 1"));
 
     [Fact]
     public void Server_properties_are_refused_with_equivalents_and_without_their_values()

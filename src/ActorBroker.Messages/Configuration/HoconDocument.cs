@@ -9,17 +9,13 @@ internal sealed class HoconDocument
     private const int DepthMax = 200;
     private readonly HoconSection _root;
     private readonly Config _defaults;
-    private readonly Func<string[], string[]> _rename;
     private readonly HashSet<string> _used = [];
     private int _depth;
 
-    /// <param name="rename">Replaces aliases in the path of a key or a reference.</param>
     /// <exception cref="HoconException">The text is broken, or a reference leads nowhere; the message names the line.</exception>
-    public HoconDocument(HoconSource source, Config defaults, Func<string[], string[]>? rename = null)
+    public HoconDocument(HoconSource source, Config defaults)
     {
         _root = HoconReader.Read(source);
-        _rename = rename ?? (path => path);
-        _root.Rename([], _rename);
         _defaults = defaults;
         Config = new Config(new HoconRoot(ValueOf(Resolve(_root))));
     }
@@ -121,7 +117,6 @@ internal sealed class HoconDocument
 
     private HoconValue? Find(HoconReference reference, HoconAssignment from)
     {
-        reference = reference with { Path = _rename(reference.Path) };
         _used.Add(reference.Path[0]);
         var name = string.Join('.', reference.Path);
         var value = (reference.Scope.Length > 0 ? Find([.. reference.Scope, .. reference.Path]) : null) ?? Find(reference.Path)

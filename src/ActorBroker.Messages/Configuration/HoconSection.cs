@@ -5,25 +5,6 @@ internal sealed class HoconSection
 {
     public Dictionary<string, HoconKey> Keys { get; } = [];
 
-    /// <summary>Renames the keys below this section. A renamed key overrides one that already has its new name.</summary>
-    public void Rename(string[] path, Func<string[], string[]> rename)
-    {
-        foreach (var (name, key) in Keys.ToArray())
-        {
-            var inner = rename([.. path, name]);
-            foreach (var section in key.AssignedValues.SelectMany(given => given.Parts).OfType<HoconSection>())
-            {
-                section.Rename(inner, rename);
-            }
-
-            if (inner[^1] != name)
-            {
-                Keys.Remove(name);
-                key.AssignedValues.ForEach(given => Assign([inner[^1]], given));
-            }
-        }
-    }
-
     public void Assign(ReadOnlySpan<string> path, HoconAssignment given)
     {
         if (!Keys.TryGetValue(path[0], out var key))

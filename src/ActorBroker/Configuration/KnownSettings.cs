@@ -8,6 +8,9 @@ namespace ActorBroker.Configuration;
 /// <param name="equivalentOf">Returns the ActorBroker setting for a Kafka setting; null for any other key.</param>
 internal sealed class KnownSettings(Config reference, Func<string, string?> equivalentOf)
 {
+    private const string SeeReference = "See docs/reference/settings.md";
+    private const int ShortNameMax = 5;
+
     /// <summary>The top-level sections of nodes and of clients, which may share an actor system.</summary>
     private static readonly string[] Sections = ["broker", "akka", "actorbroker"];
 
@@ -24,10 +27,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
             else if (isAlone && !Sections.Contains(name) && !document.Used.Contains(name))
             {
                 throw KafkaSetting(document, name, value)
-                    ?? SettingError(
-                        document, [name],
-                        $"is unknown, and nothing refers to it. Did you mean "
-                            + $"{Nearest(name, [.. Sections[..2], .. Paths("broker", reference.GetValue("broker"))])}?");
+                    ?? SettingError(document, [name], $"is unknown, and nothing refers to it. {Advice([name])}");
             }
         }
     }
@@ -58,7 +58,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
             ?? throw SettingError(document, path, "is a section: its settings go in braces"))
         {
             string[] inner = [.. path, name];
-            var shape = section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName) ?? RemovedSettings.ShapeOf(inner);
+            var shape = section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName);
             Check(
                 document, inner, value, shape ?? throw KafkaSetting(document, string.Join('.', inner), value) ?? Unknown(document, inner));
         }
@@ -69,8 +69,8 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
             ? SettingError(document, found.Split('.'), $"is a Kafka setting. Here: {equivalentOf(found)}. See docs/coming-from-kafka.md")
             : null;
 
-    private NodeStartException Unknown(HoconDocument document, string[] path) => SettingError(
-        document, path, $"is unknown. Did you mean {Nearest(string.Join('.', path), Paths("broker", reference.GetValue("broker")))}?");
+    private NodeStartException Unknown(HoconDocument document, string[] path) =>
+        SettingError(document, path, $"is unknown. {Advice(path)}");
 
     private static NodeStartException SettingError(HoconDocument document, string[] path, string what) =>
         new($"{document.LocationOf(path)}: {string.Join('.', path)} {what}");
@@ -78,11 +78,39 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
     private static IEnumerable<string> Paths(string path, HoconValue value) =>
         value.GetObject() is { } section ? section.Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)).Prepend(path) : [path];
 
-    /// <summary>Compares the last segment first, then the whole path: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to
-    /// <c>broker.rack</c>.</summary>
-    private static string Nearest(string path, IEnumerable<string> known) =>
-        known.MinBy(
-            candidate => (NameSuggestions.Distance(LastSegment(candidate), LastSegment(path)), NameSuggestions.Distance(candidate, path)))!;
+    /// <summary>Proposes one setting only for a mistyped or misplaced name. The nearest setting to any other name may mean something
+    /// else, so the operator gets a choice.</summary>
+    private string Advice(string[] path)
+    {
+        var known = Paths("broker", reference.GetValue("broker")).Concat(path.Length == 1 ? ["akka"] : []);
+        if (Corrected(string.Join('.', path), known) is { } meant)
+        {
+            return $"Did you mean {meant}?";
+        }
+
+        var section = string.Join('.', path[..^1]);
+        if (path.Length == 1 || reference.GetValue(section)?.GetObject()?.Items.Keys is not { } names)
+        {
+            return SeeReference;
+        }
+
+        var mostAlike = names.GroupBy(name => name.Split('-').Intersect(path[^1].Split('-')).Count()).MaxBy(group => group.Key)!;
+        return $"{(mostAlike.Key > 0 ? "Similar names" : "The names")} in {section}: {string.Join(", ", mostAlike)}. {SeeReference}";
+    }
+
+    /// <summary>Compares the last segment first, then the whole path: <c>broker.prot</c> becomes <c>broker.http.port</c>.</summary>
+    private static string? Corrected(string path, IEnumerable<string> known) => known
+        .Where(candidate => IsTypo(LastSegment(path), LastSegment(candidate)))
+        .MinBy(candidate =>
+            (NameSuggestions.Distance(LastSegment(candidate), LastSegment(path)), NameSuggestions.Distance(candidate, path)));
+
+    /// <summary>Two edits turn a short name into another word, unless they only swap its letters.</summary>
+    private static bool IsTypo(string typed, string name) => NameSuggestions.Distance(typed, name) switch
+    {
+        <= 1 => true,
+        2 => name.Length > ShortNameMax || typed.Order().SequenceEqual(name.Order()),
+        _ => false,
+    };
 
     private static string LastSegment(string path) => path[(path.LastIndexOf('.') + 1)..];
 }

@@ -23,11 +23,11 @@ internal sealed record ClusterLimits(
 
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ClusterLimits Read(SettingsReader at) => new(
-        at.Count("moves-max", 1, 10_000),
-        at.Count("moves-per-node-max", 1, 10_000),
+        at.Count("reassignments-max", 1, 10_000),
+        at.Count("reassignments-per-node-max", 1, 10_000),
         at.Duration("balance-delay", TimeSpan.Zero, TimeSpan.FromDays(365)),
-        at.Duration("move-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7)),
-        at.Duration("move-retry-delay", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
+        at.Duration("reassignment-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7)),
+        at.Duration("reassignment-retry-delay", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
         at.Duration("replace-delay", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
         at.Duration("leave-timeout", TimeSpan.Zero, TimeSpan.FromDays(1)),
         at.Count("records-per-snapshot", 10, 10_000_000))

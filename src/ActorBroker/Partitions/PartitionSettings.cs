@@ -38,7 +38,7 @@ internal sealed record PartitionSettings(
             IdleTimeout: at.Text("idle-timeout") is "off" or "false" or "infinite"
                 ? null
                 : at.Duration("idle-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
-            AwakeMax: at.Count("awake-max", min: 1, max: 1_000_000))
+            AwakeMax: at.Count("active-max", min: 1, max: 1_000_000))
         {
             PreparedMax = at.Count("prepared-max", min: 0, max: 10_000),
             UploadsMax = at.Count("uploads-max", min: 1, max: 256),

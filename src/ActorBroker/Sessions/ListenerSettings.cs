@@ -27,8 +27,8 @@ internal sealed record ListenerSettings(string Name, string Host, int Port, stri
     /// <summary>Whether clients can authenticate.</summary>
     public bool KnowsUsers => Mechanisms.Count > 0 || Certificates != ClientCertificates.None;
 
-    /// <summary>For the log, if the node chose a bind address that the operator may not expect.</summary>
-    internal string? HostWarning { get; private init; }
+    /// <summary>Whether it binds all addresses although neither it nor the first listener is configured to.</summary>
+    public bool BindsAllImplicitly { get; private init; }
 
     public static ListenerSettings Read(string name, SettingsReader at)
     {
@@ -47,20 +47,11 @@ internal sealed record ListenerSettings(string Name, string Host, int Port, stri
         }
 
         var listener = Read(name, at, first.Host);
-        var place = $"broker.kafka.listeners.{name}";
-        return HostAddress.IsAny(first.Host) ? listener
-            : listener.AdvertisedHost is { } advertised && advertised != first.Host && !TransportSecurity.IsLoopback(advertised)
-            ? listener with
-            {
-                Host = AllAddresses,
-                HostWarning = $"{place} binds all addresses, because it advertises {advertised} and has no host. "
-                    + $"Set {place}.host to one address, or to {AllAddresses} to confirm this.",
-            }
-            : listener with
-            {
-                HostWarning = $"{place} has no host, so it binds only {first.Host}, as broker.kafka.host does. Before version 1.2.0 it "
-                    + $"bound all addresses. Set {place}.host to {first.Host} to confirm this, or to {AllAddresses} for all addresses.",
-            };
+        var advertisesAnother = listener.AdvertisedHost is { } advertised && advertised != first.Host
+            && !TransportSecurity.IsLoopback(advertised);
+        return advertisesAnother && !HostAddress.IsAny(first.Host)
+            ? listener with { Host = AllAddresses, BindsAllImplicitly = true }
+            : listener;
     }
 
     /// <param name="host">The address to bind, or null to read it from the <c>host</c> setting.</param>

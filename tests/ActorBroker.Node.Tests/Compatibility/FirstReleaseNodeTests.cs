@@ -4,9 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
-using ActorBroker.Configuration;
 using ActorBroker.Messages.Door;
-using Akka.Configuration;
 
 namespace ActorBroker.Node.Tests.Compatibility;
 
@@ -51,15 +49,14 @@ public sealed class FirstReleaseNodeTests : IDisposable
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task The_README_command_serves_its_data_and_warns_of_its_settings()
+    public async Task The_README_command_serves_its_data()
     {
         File.Copy(Path.Combine(Inputs, "broker.hocon"), Path.Combine(_folder.Path, "broker.hocon"));
-        using var node = Start("--set", "broker.sessions.sessions-max=5");
+        using var node = Start();
 
         var ready = await node.ReadyAsync();
 
         Assert.Contains("orders", (await CliRun.OfAsync("topics", "list", "-b", ready["kafka"])).Ok().Output, StringComparison.Ordinal);
-        await node.AwaitLineAsync("Setting broker.sessions.sessions-max has no effect any more: use broker.kafka.connections-max instead");
         await node.AwaitLineAsync($"holds no data of node 1, but {Data} does: the node serves that folder");
     }
 
@@ -78,24 +75,6 @@ public sealed class FirstReleaseNodeTests : IDisposable
             "topics", "list", "-b", address, "-F", Path.Combine(secured, "client.properties"), "--timeout", "60");
 
         Assert.Contains("orders", topics.Ok().Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Each_removed_setting_is_accepted_with_a_warning_and_a_mistyped_one_is_refused()
-    {
-        foreach (var key in RemovedSettings.Keys)
-        {
-            var isSection = !key.StartsWith("broker.sessions.", StringComparison.Ordinal)
-                && !key.Contains(".move-", StringComparison.Ordinal);
-            var config = Build($"{key} = {(isSection ? "{ plugin-dispatcher = mine }" : "5")}");
-
-            Assert.StartsWith($"Setting {key} has no effect", Assert.Single(RemovedSettings.Warnings(config)), StringComparison.Ordinal);
-        }
-
-        Assert.Empty(RemovedSettings.Warnings(Build("")));
-        Assert.Throws<NodeStartException>(() => Build("broker.sessions.session-max = 5"));
-
-        static Config Build(string settings) => NodeConfig.Build(new BrokerNodeOptions { Config = settings });
     }
 
     [Theory]

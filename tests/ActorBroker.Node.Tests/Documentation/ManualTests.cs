@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using ActorBroker.Configuration;
 using ActorBroker.Tests.Conventions;
 using ActorBroker.Versions;
 
@@ -69,9 +68,10 @@ public sealed class ManualTests
     [Fact]
     public void Settings_exist() => AssertEach(
         from page in Markdown.Pages
+        where page.Path != "docs/upgrade-notes.md"    // it names the settings that a release has deleted
         from name in Regex.Matches(page.Text, @"(?<=`)broker(\.[a-z-]+){2}(?=[`. ])")
-        select (page.Path, Key: string.Join('.', SettingAliases.ToReleased(name.Value.Split('.')))),
-        setting => Assert.True(NodeConfig.Defaults.HasPath(setting.Key) || RemovedSettings.Keys.Contains(setting.Key)));
+        select (page.Path, Key: name.Value),
+        setting => Assert.True(NodeConfig.Defaults.HasPath(setting.Key)));
 
     /// <summary>The paths of the pages in the list that ends a page.</summary>
     private static IEnumerable<string> ListedOn(string page) =>

@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Configuration;
 
 namespace ActorBroker.Node.Tests.Documentation;
 
@@ -16,10 +15,10 @@ internal static class SettingsReference
         foreach (var section in entries.Where(entry => entry.Value is not null).GroupBy(entry => entry.Section))
         {
             var comment = section.Key == entries[0].Path ? "" : entries.FirstOrDefault(entry => entry.Path == section.Key)?.Comment;
-            page.Append("\n## ").Append(Standard(section.Key)).Append("\n\n");
-            if ($"{comment}{AliasNote(section.Key)}" is { Length: > 0 } introduction)
+            page.Append("\n## ").Append(section.Key).Append("\n\n");
+            if (comment is { Length: > 0 })
             {
-                page.Append(introduction).Append("\n\n");
+                page.Append(comment).Append("\n\n");
             }
 
             page.Append("| Setting | Default | Description |\n| --- | --- | --- |\n").AppendJoin("", section.Select(Row));
@@ -28,12 +27,7 @@ internal static class SettingsReference
         return page.ToString();
     }
 
-    private static string Row(Entry entry) => $"| `{Standard(entry.Path)}` | `{entry.Value}` | {Markdown.Cell(entry.Comment)}"
-        + $"{(Standard(entry.Section) == entry.Section ? AliasNote(entry.Path) : "")} |\n";
-
-    private static string Standard(string path) => string.Join('.', SettingAliases.ToStandard(path.Split('.')));
-
-    private static string AliasNote(string path) => Standard(path) == path ? "" : $" Also named `{path}`.";
+    private static string Row(Entry entry) => $"| `{entry.Path}` | `{entry.Value}` | {Markdown.Cell(entry.Comment)} |\n";
 
     /// <summary>Leaves out dispatchers, plug-ins and the tuning of Akka.</summary>
     private static bool IsForUsers(Entry entry) => entry.Path.Split('.', 2) is ["akka", var rest]

@@ -23,7 +23,7 @@ public sealed class ActivationTests
 
     [Theory]
     [InlineData("prepared-max=0")]
-    [InlineData("awake-max=7")]
+    [InlineData("active-max=7")]
     public async Task A_topic_is_not_prepared_beyond_the_limits(string setting)
     {
         await using var trio = await ReplicaTrio.StartAsync(Nodes, [$"broker.partition.{setting}"], []);

@@ -97,7 +97,7 @@ public sealed class GatewayTests : IDisposable
     public async Task Records_of_a_key_keep_their_order_and_their_partition()
     {
         const int Count = 900;    // an inbox holds 1000
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.door.requests-max=10000"] });
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.gateway.requests-max=10000"] });
         await using var kafka = await KafkaClient.ConnectAsync(node);
         await kafka.CreateTopicAsync("t", partitions: 4);
         using var inbox = Inbox.Create(_shop);
@@ -178,7 +178,7 @@ public sealed class GatewayTests : IDisposable
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
             Config =
-                "akka.remote.dot-netty.tcp.maximum-frame-size = 1200k, broker.log.batch-bytes-max = 1m, broker.door.read-bytes-max = 8m",
+                "akka.remote.dot-netty.tcp.maximum-frame-size = 1200k, broker.log.batch-bytes-max = 1m, broker.gateway.read-bytes-max = 8m",
         });
         await using var kafka = await KafkaClient.ConnectAsync(node);
         await kafka.CreateTopicAsync("t");
@@ -202,7 +202,7 @@ public sealed class GatewayTests : IDisposable
     [Fact]
     public async Task Gateway_can_be_disabled()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.door.enabled=off"] });
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.gateway.enabled=off"] });
         await Assert.ThrowsAsync<ActorNotFoundException>(
             () => _shop.ActorSelection(node.AkkaAddress + BrokerGateway.Path).ResolveOne(TimeSpan.FromSeconds(5)));
     }
