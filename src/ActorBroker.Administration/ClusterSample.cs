@@ -9,14 +9,14 @@ namespace ActorBroker.Administration;
 /// <param name="Unresponsive">The nodes that are not offline but did not respond, with the error.</param>
 /// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of the topics
 /// that groups read.</param>
-/// <param name="CommittedOffsets">One <c>PositionFigures</c> for each group and partition.</param>
+/// <param name="CommittedOffsets">One <c>CommittedOffsetMetrics</c> for each group and partition.</param>
 /// <param name="Timestamp">The clock's timestamp when the metrics arrived.</param>
 internal sealed record ClusterSample(
     ClusterState State,
-    IReadOnlyDictionary<NodeId, NodeFigures> Metrics,
+    IReadOnlyDictionary<NodeId, NodeMetrics> Metrics,
     IReadOnlyDictionary<NodeId, string> Unresponsive,
     IReadOnlyDictionary<TopicPartition, long> Ends,
-    IReadOnlyList<PositionFigures> CommittedOffsets,
+    IReadOnlyList<CommittedOffsetMetrics> CommittedOffsets,
     IReadOnlyList<GroupSummary> Groups,
     long Timestamp)
 {
@@ -26,7 +26,7 @@ internal sealed record ClusterSample(
     public IReadOnlyDictionary<TopicPartition, long> Starts { get; init; } = new Dictionary<TopicPartition, long>();
 
     /// <summary>The consumer lag in records, or null if the partition's end offset is unknown.</summary>
-    public long? LagOf(PositionFigures position) => ProgressOf(position.Partition, position.Offset).Lag;
+    public long? LagOf(CommittedOffsetMetrics position) => ProgressOf(position.Partition, position.Offset).Lag;
 
     /// <summary>Each group's progress in the topics in which it has a commit.</summary>
     public ILookup<(string Group, string Topic), PartitionProgress> Progress()
@@ -38,7 +38,7 @@ internal sealed record ClusterSample(
             .SelectMany(OfGroup, (group, progress) => (Group: group.Key, Progress: progress))
             .ToLookup(each => (each.Group, each.Progress.Partition.Topic), each => each.Progress);
 
-        IEnumerable<PartitionProgress> OfGroup(IGrouping<string, PositionFigures> group)
+        IEnumerable<PartitionProgress> OfGroup(IGrouping<string, CommittedOffsetMetrics> group)
         {
             var committed = group.ToDictionary(each => each.Partition, long? (each) => each.Offset);
 
@@ -71,7 +71,7 @@ internal sealed record ClusterSample(
         var metrics = responses.Where(each => each.Metrics is not null).ToDictionary(each => each.Node, each => each.Metrics!);
         var unresponsive = responses.Where(each => each.Error is not null).ToDictionary(each => each.Node, each => each.Error!);
         var groups = unresponsive.Count > 0 ? [] : await admin.ListGroupsAsync(timeout, ct).OrNullAsync() ?? [];
-        IReadOnlyList<PositionFigures> positions = metrics.Count > 0
+        IReadOnlyList<CommittedOffsetMetrics> positions = metrics.Count > 0
             ? [.. metrics.Values.SelectMany(node => node.Positions).DistinctBy(position => (position.GroupId, position.Partition))]
             : await CommittedOffsetsAsync(admin, groups, ct);
 
@@ -107,7 +107,7 @@ internal sealed record ClusterSample(
         partition, committed, Starts.TryGetValue(partition, out var start) ? start : null,
         Ends.TryGetValue(partition, out var end) ? end : null);
 
-    private static async Task<(NodeId Node, NodeFigures? Metrics, string? Error)> FetchMetricsAsync(
+    private static async Task<(NodeId Node, NodeMetrics? Metrics, string? Error)> FetchMetricsAsync(
         BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
         try
@@ -120,17 +120,17 @@ internal sealed record ClusterSample(
         }
     }
 
-    private static async Task<List<PositionFigures>> CommittedOffsetsAsync(
+    private static async Task<List<CommittedOffsetMetrics>> CommittedOffsetsAsync(
         BrokerAdmin admin, IReadOnlyList<GroupSummary> groups, CancellationToken ct)
     {
-        List<PositionFigures> positions = [];
+        List<CommittedOffsetMetrics> positions = [];
         foreach (var chunk in groups.Chunk(GroupsAtOnce))
         {
             var found = await Task.WhenAll(
                 chunk.Select(group => admin.GroupOffsetsAsync(group.GroupId, timeout: TimeoutOf(admin), ct: ct).OrNullAsync()));
             foreach (var (group, offsets) in chunk.Zip(found))
             {
-                positions.AddRange(offsets?.Select(each => new PositionFigures(group.GroupId, each.Key, each.Value.Offset.Value)) ?? []);
+                positions.AddRange(offsets?.Select(each => new CommittedOffsetMetrics(group.GroupId, each.Key, each.Value.Offset.Value)) ?? []);
             }
         }
 

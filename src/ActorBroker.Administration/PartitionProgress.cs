@@ -27,7 +27,7 @@ internal readonly record struct PartitionProgress(TopicPartition Partition, long
         partitions.Aggregate((long?)0, (sum, each) => sum + each.Unread);
 
     /// <summary>The replicas whose offsets count, among those that the nodes have reported.</summary>
-    public static IEnumerable<(TopicPartition Partition, ReplicaFigures Metrics)> LeadersOf(IEnumerable<NodeFigures> nodes) =>
+    public static IEnumerable<(TopicPartition Partition, ReplicaMetrics Metrics)> LeadersOf(IEnumerable<NodeMetrics> nodes) =>
         from topic in nodes.SelectMany(node => node.Topics)
         from replica in topic.Replicas
         where replica is { IsLeader: true, HighWatermark: >= 0 }

@@ -37,14 +37,14 @@ public enum ResourceKind : sbyte
 
 /// <summary>An ACL that allows or denies a principal an operation on a resource. Deny takes precedence (KIP-11, KIP-290).</summary>
 /// <param name="Name">The resource name, or its prefix if <paramref name="IsPrefix"/> is set. <see cref="Everything"/> matches all.</param>
-/// <param name="Principal"><c>User:alice</c>, or <see cref="Everybody"/>.</param>
+/// <param name="Principal"><c>User:alice</c>, or <see cref="AllUsers"/>.</param>
 /// <param name="Host">The client's address. <see cref="Everything"/> matches all.</param>
 public sealed record AccessRule(
     ResourceKind Resource, string Name, bool IsPrefix, string Principal, string Host, AccessOperation Operation, bool IsAllowed)
 {
     public const string Everything = "*";
     public const string UserPrefix = "User:";
-    public const string Everybody = UserPrefix + Everything;
+    public const string AllUsers = UserPrefix + Everything;
     public const string ClusterName = "kafka-cluster";
 
     private const int LengthMax = 1000;
@@ -97,7 +97,7 @@ public sealed record AccessRule(
         var isUser = Principal.StartsWith(UserPrefix, StringComparison.Ordinal) && Principal.Length > UserPrefix.Length;
         if (!isUser || Principal.Length > LengthMax)
         {
-            return $"'{Truncated(Principal)}' is not a principal: write {UserPrefix}NAME, or {Everybody} for all users";
+            return $"'{Truncated(Principal)}' is not a principal: write {UserPrefix}NAME, or {AllUsers} for all users";
         }
 
         return Host != Everything && !IPAddress.TryParse(Host, out _)
@@ -116,7 +116,7 @@ public sealed record AccessRule(
 
     /// <summary>Whether the ACL matches the principal and host.</summary>
     public bool IsAbout(string principal, string host) =>
-        (Principal == Everybody || Principal == principal) && (Host == Everything || Host == host);
+        (Principal == AllUsers || Principal == principal) && (Host == Everything || Host == host);
 
     /// <summary>Whether the ACL matches the named resource of its resource type.</summary>
     public bool Names(string resource) =>

@@ -17,6 +17,6 @@ internal static class GroupAcls
     public static string? FindProblem(AccessRule acl, string? whyIgnored) =>
         !IsForGroup(acl) ? acl.FindProblem()
         : acl.Principal == Prefix || acl.Principal.EndsWith('*')
-            ? $"a group needs its full name, without a wildcard: write {Prefix}NAME, or {AccessRule.Everybody} for all users"
-        : (acl with { Principal = AccessRule.Everybody }).FindProblem() ?? whyIgnored;
+            ? $"a group needs its full name, without a wildcard: write {Prefix}NAME, or {AccessRule.AllUsers} for all users"
+        : (acl with { Principal = AccessRule.AllUsers }).FindProblem() ?? whyIgnored;
 }

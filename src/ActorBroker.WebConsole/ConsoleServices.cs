@@ -18,7 +18,7 @@ internal sealed class ConsoleServices : IAsyncDisposable
     {
         (Host, End) = (host, _end.Token);
         Sessions = new ConsoleSessions(host);
-        _singleSignOn = new(() => new SingleSignOn(host.Node, host.Node.Settings.Security.Logins.Tokens!, Sessions));
+        _singleSignOn = new(() => new SingleSignOn(host.Node, host.Node.Settings.Security.Authentication.Tokens!, Sessions));
         Sampler = new Sampler(host, End);
         Health = new HealthChecks(host, End);
         Lineage = new LineageCache(host, End);

@@ -224,11 +224,11 @@ public sealed class BrokerNode : IAsyncDisposable
         }
     }
 
-    /// <summary>All records that this node holds of a topic, ordered by partition and offset. <c>DoorRecord</c> is the record type of the
+    /// <summary>All records that this node holds of a topic, ordered by partition and offset. <c>GatewayRecord</c> is the record type of the
     /// gateway for Akka applications. Example: <c>Assert.Single(await node.ReadAsync("orders"))</c>.</summary>
     /// <param name="partition">The partition to read; null reads all partitions.</param>
     /// <exception cref="ArgumentException">There is no such topic, or another node holds it.</exception>
-    public Task<IReadOnlyList<DoorRecord>> ReadAsync(string topic, int? partition = null) => _dataReader.ReadAsync(topic, partition);
+    public Task<IReadOnlyList<GatewayRecord>> ReadAsync(string topic, int? partition = null) => _dataReader.ReadAsync(topic, partition);
 
     /// <summary>The consumer groups that this node coordinates.</summary>
     public Task<IReadOnlyList<ListedGroup>> GroupsAsync() => _dataReader.GroupsAsync();

@@ -28,13 +28,13 @@ internal sealed record BrokerSettings(
     string? Rack,
     KafkaSettings Kafka,
     SecuritySettings Security,
-    DoorSettings Gateway,
+    GatewaySettings Gateway,
     string HttpHost,
     int HttpPort,
     bool HttpUsesTls,
     int HttpConnectionsMax,
     bool HttpHasConsole,
-    bool HttpConsoleServesStrangers,
+    bool HttpConsoleAllowsRemote,
     bool AutoCreateTopics,
     int DefaultPartitions,
     DefaultReplicationFactor DefaultReplicas,
@@ -81,13 +81,13 @@ internal sealed record BrokerSettings(
             Rack: at.OptionalText("rack"),
             Kafka: KafkaSettings.Read(at.At("kafka")),
             Security: SecuritySettings.Read(at.At("security"), proxy.Origin),
-            Gateway: DoorSettings.Read(at.At("gateway")),
+            Gateway: GatewaySettings.Read(at.At("gateway")),
             HttpHost: at.At("http").Text("host"),
             HttpPort: at.At("http").Count("port", -1, 65535),
             HttpUsesTls: at.At("http").Flag("tls"),
             HttpConnectionsMax: at.At("http").Count("connections-max", 1, 100_000),
             HttpHasConsole: at.At("http").Flag("console"),
-            HttpConsoleServesStrangers: at.At("http").Flag("console-allow-remote"),
+            HttpConsoleAllowsRemote: at.At("http").Flag("console-allow-remote"),
             AutoCreateTopics: topics.Flag("auto-create"),
             DefaultPartitions: topics.Count("default-partitions", 1, partitionsMax),
             DefaultReplicas: DefaultReplicationFactor.Read(topics),
@@ -163,7 +163,7 @@ internal sealed record BrokerSettings(
                 $"is missing, and {place}.client-certificates requires client certificates: name the PEM file with the CA that issues "
                     + "them.");
             Require(
-                !listener.Mechanisms.Contains(SaslMechanisms.Token) || security.Logins.Tokens is not null,
+                !listener.Mechanisms.Contains(SaslMechanisms.Token) || security.Authentication.Tokens is not null,
                 "broker.security.oauth.keys",
                 $"is missing, and {place}.mechanisms has {SaslMechanisms.Token}: configure the token issuer.");
         }

@@ -35,7 +35,7 @@ internal sealed class NodeSecurity
         try
         {
             Certificates = settings.Tls is { } tls ? new NodeCertificates(tls, clock, what => _system?.Log.Warning("{0}", what)) : null;
-            if (settings.Logins.Tokens?.Authorities is { } file)
+            if (settings.Authentication.Tokens?.Authorities is { } file)
             {
                 _ = CertificateFiles.ReadAuthorities(file);    // a wrong file fails the start instead of the first login
             }
@@ -81,15 +81,15 @@ internal sealed class NodeSecurity
     {
 #pragma warning disable RS0030 // a secret must not be predictable
         var mechanisms = new SaslMechanisms(
-            _settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes,
-            _ => TokenKeySource.ReadAsync(_settings.Logins.Tokens!), clock)
+            _settings.Authentication, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes,
+            _ => TokenKeySource.ReadAsync(_settings.Authentication.Tokens!), clock)
         {
             Warn = Warn,
         };
 #pragma warning restore RS0030
         mechanisms.Tokens?.Prepare(
-            _settings.Logins.Tokens is { Keys: { IsFile: false } url } ? new TokenKeysFile(files, dataFolder, url, Warn) : null);
-        if (_settings.Logins.Tokens?.GroupsClaim is not null)
+            _settings.Authentication.Tokens is { Keys: { IsFile: false } url } ? new TokenKeysFile(files, dataFolder, url, Warn) : null);
+        if (_settings.Authentication.Tokens?.GroupsClaim is not null)
         {
             // An older node would ignore a group's deny, and a rollback would end it.
             var tooEarly = ClusterFeature.GroupAcls.Refusal;
@@ -155,7 +155,7 @@ internal sealed class NodeSecurity
             yield return "Every user may do everything, not only the administrators: set broker.security.authorization = on";
         }
 
-        if (settings.Security.Logins.Tokens?.Audience == TokenSettings.AnyAudience)
+        if (settings.Security.Authentication.Tokens?.Audience == TokenSettings.AnyAudience)
         {
             yield return "The tokens of all the issuer's applications are accepted: name this cluster's audience, or with Cognito its "
                 + "client IDs, in broker.security.oauth.audience";

@@ -75,7 +75,7 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
     }
 
     /// <summary>The alarms of the nodes that have responded, the oldest first.</summary>
-    public static Alarm[] AllOf(IReadOnlyDictionary<NodeId, NodeFigures> nodes) =>
+    public static Alarm[] AllOf(IReadOnlyDictionary<NodeId, NodeMetrics> nodes) =>
     [
         .. nodes.SelectMany(node => EntriesOf(node.Value), (node, data) => new AlarmEntry(node.Key, data))
             .OrderBy(entry => (entry.Data.AtMs, entry.Node.Value))
@@ -93,7 +93,7 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
 
     private static bool IsInternal(string topic) => topic.StartsWith(InternalNames.Prefix, StringComparison.Ordinal);
 
-    private static IEnumerable<AlarmData> EntriesOf(NodeFigures node) => node.Alarms.Count > 0
+    private static IEnumerable<AlarmData> EntriesOf(NodeMetrics node) => node.Alarms.Count > 0
         ? node.Alarms
         : node.Notices.Where(notice => NoticeKinds.Contains(notice.Kind))
             .Select(notice => new AlarmData { Kind = notice.Kind, Topic = notice.Subject, Text = notice.Text });

@@ -11,7 +11,7 @@ internal static class AlarmChecks
     public static IEnumerable<Finding> Of(ClusterSample sample) =>
         Alarm.AllOf(sample.Metrics).Select(alarm => Of(alarm, sample.CommittedOffsets));
 
-    public static Finding Of(Alarm alarm, IReadOnlyList<PositionFigures> committed)
+    public static Finding Of(Alarm alarm, IReadOnlyList<CommittedOffsetMetrics> committed)
     {
         var (remedy, command) = RemedyOf(alarm, RewindAdvice(alarm, committed));
         return new(CheckCatalog.Reported(alarm.Kind), alarm.Topics is [var only] ? only : "", alarm.Text, remedy, command)
@@ -22,7 +22,7 @@ internal static class AlarmChecks
 
     /// <summary>Whether a group has read the lost records or their successors is unknown. Reading records twice is the lesser harm.
     /// </summary>
-    private static string RewindAdvice(Alarm alarm, IReadOnlyList<PositionFigures> committed)
+    private static string RewindAdvice(Alarm alarm, IReadOnlyList<CommittedOffsetMetrics> committed)
     {
         var lostFrom = Alarm.ReusedOffsetsOf([alarm]);
         var groups = committed.Where(each => each.Offset > lostFrom.GetValueOrDefault(each.Partition, long.MaxValue))

@@ -1,7 +1,7 @@
 namespace ActorBroker.Administration.Doctor;
 
 /// <summary>What holds for every finding of one check.</summary>
-/// <param name="Name">For scripts, and the anchor in the runbook. A released name never changes.</param>
+/// <param name="Name">For scripts, and the anchor in the runbook.</param>
 /// <param name="Page">The section of the manual that has the details, relative to <c>docs/</c>.</param>
 /// <param name="Meaning">What the condition means for the user's data.</param>
 /// <param name="Remedy">What to do. An empty line separates its cases.</param>

@@ -6,7 +6,7 @@ namespace ActorBroker.Administration.Doctor;
 /// <summary>The checks of damaged data on one node. Pure.</summary>
 internal static class DamageChecks
 {
-    public static IEnumerable<Finding> Of(NodeId node, NodeFigures metrics)
+    public static IEnumerable<Finding> Of(NodeId node, NodeMetrics metrics)
     {
         // The node counts a lost tail as a damaged range too, but that is reported with the alarms.
         var lostTails = metrics.Alarms.Where(alarm => alarm.Kind == TrashNames.LostTail)

@@ -39,12 +39,12 @@ internal static class DiskChecks
             ? ($"{fix}; or drain the node to replace the disk", ["cluster", "drain", $"{node}", "--wait"])
             : ($"{fix}; then check again", ["doctor"]);
 
-    private static bool IsFilling(DiskFigures? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
+    private static bool IsFilling(DiskMetrics? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
 
     private static long BytesOf(TrashEntryData entry) => entry.Sizes.Sum(size => size.Bytes);
 
     /// <summary>What was deleted on purpose goes before live records. Data with an alarm may be the last copy, and is left out.</summary>
-    private static (string Remedy, string[] Command)? PurgeTrash(DiskFigures disk, NodeFigures metrics, IEnumerable<TrashEntryData> trash)
+    private static (string Remedy, string[] Command)? PurgeTrash(DiskMetrics disk, NodeMetrics metrics, IEnumerable<TrashEntryData> trash)
     {
         var restoredAs = metrics.Notices.Where(notice => notice.Kind == TrashNames.RestoreUnfinished)
             .ToLookup(notice => notice.Text, notice => notice.Subject);
@@ -60,7 +60,7 @@ internal static class DiskChecks
     }
 
     /// <summary>Suggests deleting records only if that frees significant space.</summary>
-    private static (string Remedy, string[] Command)? DeleteRecords(ClusterSample sample, DiskFigures disk, NodeFigures metrics)
+    private static (string Remedy, string[] Command)? DeleteRecords(ClusterSample sample, DiskMetrics disk, NodeMetrics metrics)
     {
         var own = sample.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
         var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));

@@ -14,7 +14,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
     private static readonly TimeSpan LongTransaction = TimeSpan.FromMinutes(5);
 
     /// <summary>The committed offsets that are behind the end of a reachable partition.</summary>
-    private readonly PositionFigures[] _lagging = LaggingOffsets(sample);
+    private readonly CommittedOffsetMetrics[] _lagging = LaggingOffsets(sample);
 
     public async Task<IEnumerable<Finding>> OfCommittedOffsetsAsync()
     {
@@ -157,7 +157,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
     }
 
     /// <param name="isLossKnown">An alarm has the first lost offset.</param>
-    private static Finding OfOffsetPastTheEnd(PositionFigures committed, long end, bool isLossKnown)
+    private static Finding OfOffsetPastTheEnd(CommittedOffsetMetrics committed, long end, bool isLossKnown)
     {
         var (group, topic) = (committed.GroupId, committed.Partition.Topic);
         var text = $"group {group} has committed offset {committed.Offset} in {committed.Partition}, which ends at {end}: it will skip "
@@ -208,7 +208,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         return [.. reported.Intersect(sample.Reachable()).Union(_lagging.Select(committed => committed.Partition))];
     }
 
-    private static PositionFigures[] LaggingOffsets(ClusterSample sample)
+    private static CommittedOffsetMetrics[] LaggingOffsets(ClusterSample sample)
     {
         var reachable = sample.Reachable();
         return [.. sample.CommittedOffsets.Where(committed => sample.LagOf(committed) > 0 && reachable.Contains(committed.Partition))];

@@ -4,7 +4,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Administration.Doctor;
 
-/// <summary>The checks of nodes. Pure. <c>NodeFigures</c> and <c>DiskFigures</c> are the metrics that a node reports. <c>IsFenced</c> means
+/// <summary>The checks of nodes. Pure. <c>NodeMetrics</c> and <c>DiskMetrics</c> are the metrics that a node reports. <c>IsFenced</c> means
 /// that a node is offline, or that a replica has stopped after a storage error.</summary>
 internal static class NodeChecks
 {
@@ -131,7 +131,7 @@ internal static class NodeChecks
                 "start another node, or return this one to service", "cluster", "drain", id, "--undo");
     }
 
-    private static IEnumerable<Finding> OfLostObjects(NodeFigures metrics) =>
+    private static IEnumerable<Finding> OfLostObjects(NodeMetrics metrics) =>
         from topic in metrics.Topics
         from replica in topic.Replicas
         where replica.LostObject is not null
@@ -139,7 +139,7 @@ internal static class NodeChecks
             "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
             "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
 
-    private static Finding? OfUploads(string id, string name, NodeFigures metrics)
+    private static Finding? OfUploads(string id, string name, NodeMetrics metrics)
     {
         var replicas = metrics.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
         var (lag, pending) = (replicas.Max(replica => replica.UploadLag), replicas.Sum(replica => replica.UploadPendingBytes));

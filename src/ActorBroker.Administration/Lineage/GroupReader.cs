@@ -103,7 +103,7 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
 
     /// <summary>A node publishes no offsets of a coordinator that it has yet to load, and none to a caller that may not describe the
     /// cluster.</summary>
-    private async Task<GroupOffset[]> OffsetsAsync(GroupDescription group, IEnumerable<PositionFigures> published, CancellationToken ct)
+    private async Task<GroupOffset[]> OffsetsAsync(GroupDescription group, IEnumerable<CommittedOffsetMetrics> published, CancellationToken ct)
     {
         if (published.Any())
         {
@@ -119,10 +119,10 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
 
     /// <summary>Prefers the nodes' metrics, because a request for offsets activates idle partitions.</summary>
     private async Task<Dictionary<TopicPartition, long?>> LogOffsetsAsync(
-        HashSet<TopicPartition> wanted, OffsetSpec spec, Func<ReplicaFigures, long?> reportedBy)
+        HashSet<TopicPartition> wanted, OffsetSpec spec, Func<ReplicaMetrics, long?> reportedBy)
     {
         Dictionary<TopicPartition, long?> known = [];
-        foreach (var (partition, leader) in PartitionProgress.LeadersOf(nodes.Select(node => node.Metrics).OfType<NodeFigures>()))
+        foreach (var (partition, leader) in PartitionProgress.LeadersOf(nodes.Select(node => node.Metrics).OfType<NodeMetrics>()))
         {
             if (reportedBy(leader) is { } offset) known[partition] = offset;
         }

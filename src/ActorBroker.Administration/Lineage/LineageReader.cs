@@ -128,4 +128,4 @@ internal sealed class LineageReader(BrokerAdmin admin, Func<Task<BrokerClient>> 
 
 /// <param name="Clients">Null if the node has not reported them.</param>
 /// <param name="Metrics">Null if the node has not reported them, or the caller may not describe the cluster.</param>
-internal sealed record NodeFacts(NodeId Id, bool IsOnline, bool IsResponsive, ClientsData? Clients = null, NodeFigures? Metrics = null);
+internal sealed record NodeFacts(NodeId Id, bool IsOnline, bool IsResponsive, ClientsData? Clients = null, NodeMetrics? Metrics = null);

@@ -112,7 +112,7 @@ internal sealed class TopText(Palette palette, int width)
     private static ColouredCell Size(double? bytes) =>
         new(bytes is { } some ? MessageFormat.Size(Math.Round(some)) : null, bytes > 0 ? TextStyle.Plain : TextStyle.Faint);
 
-    private static ColouredCell Disk(DiskFigures? disk) => disk is null ? default
+    private static ColouredCell Disk(DiskMetrics? disk) => disk is null ? default
         : new(
             MessageFormat.Size(disk.FreeBytes), disk.IsFull ? TextStyle.Bad : disk.FreeBytes < disk.Bytes / 10 ? TextStyle.Warning
                 : TextStyle.Plain);

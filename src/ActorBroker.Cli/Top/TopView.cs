@@ -16,7 +16,7 @@ internal readonly record struct Traffic(double? RecordsIn, double? BytesIn, doub
 }
 
 /// <param name="Status">online, draining, offline, or silent for a node that is in the cluster but does not respond to this client.</param>
-internal sealed record NodeRow(NodeDescription Node, string Status, int Leads, Traffic Traffic, int? Connections, DiskFigures? Disk);
+internal sealed record NodeRow(NodeDescription Node, string Status, int Leads, Traffic Traffic, int? Connections, DiskMetrics? Disk);
 
 /// <param name="Bytes">The size on disk of all replicas.</param>
 internal sealed record TopicRow(string Name, int Partitions, Traffic Traffic, long? Bytes);

@@ -14,7 +14,7 @@ internal static class MetricsAdmin
     /// <summary>Returns a node's current metrics, without restarting the actors of partitions that were passivated for being idle. Requires
     /// Describe on the cluster, and covers the topics and groups that the client may describe.</summary>
     /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
-    public static Task<NodeFigures?> DescribeMetricsAsync(
+    public static Task<NodeMetrics?> DescribeMetricsAsync(
         this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not get the metrics of node {node}";
@@ -23,19 +23,19 @@ internal static class MetricsAdmin
             await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
             var broker = await admin.Brokers.ConnectToNodeAsync(node, end).ConfigureAwait(false);
             var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
-                broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
+                broker, new DescribeClusterRequest { IncludeMetrics = true }, end).ConfigureAwait(false);
             KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
-            return response.Figures is { } metrics ? MetricsOf(metrics) : null;
+            return response.Metrics is { } metrics ? MetricsOf(metrics) : null;
         }, timeout, ct);
     }
 
-    private static NodeFigures MetricsOf(DescribeClusterResponse.FiguresData metrics) => new(
-        metrics.DiskBytes < 0 ? null : new DiskFigures(metrics.DiskBytes, metrics.DiskFreeBytes, metrics.IsDiskFull),
+    private static NodeMetrics MetricsOf(DescribeClusterResponse.MetricsData metrics) => new(
+        metrics.DiskBytes < 0 ? null : new DiskMetrics(metrics.DiskBytes, metrics.DiskFreeBytes, metrics.IsDiskFull),
         metrics.Connections,
         [.. metrics.Topics.Select(
-            topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
+            topic => new TopicMetrics(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
         [.. metrics.Positions.Select(each =>
-            new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
+            new CommittedOffsetMetrics(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
     {
         ObjectStoreProblem = metrics.ObjectStoreProblem,
         ClockProblem = metrics.ClockProblem,
@@ -55,10 +55,10 @@ internal static class MetricsAdmin
         })],
     };
 
-    private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
+    private static ReplicaMetrics[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
         [.. topic.Replicas.Select(ReplicaOf)];
 
-    private static ReplicaFigures ReplicaOf(DescribeClusterResponse.ReplicaData replica) =>
+    private static ReplicaMetrics ReplicaOf(DescribeClusterResponse.ReplicaData replica) =>
         new(replica.PartitionIndex, replica.IsLeader, replica.IsFenced, replica.HighWatermark, replica.Bytes, replica.Waiting)
         {
             RemoteBytes = replica.RemoteBytes,

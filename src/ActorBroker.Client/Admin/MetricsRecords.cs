@@ -7,8 +7,8 @@ namespace ActorBroker.Client;
 /// <param name="Connections">Open connections, from clients and other nodes.</param>
 /// <param name="Topics">The topics that have replicas on this node.</param>
 /// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
-internal sealed record NodeFigures(
-    DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
+internal sealed record NodeMetrics(
+    DiskMetrics? Disk, int Connections, IReadOnlyList<TopicMetrics> Topics, IReadOnlyList<CommittedOffsetMetrics> Positions)
 {
     /// <summary>Why the node's uploads or snapshots fail; null while they succeed.</summary>
     public string? ObjectStoreProblem { get; init; }
@@ -46,18 +46,18 @@ internal sealed record NodeFigures(
 
 /// <summary>The size and free space of a node's disk.</summary>
 /// <param name="IsFull">Whether free space is so low that produce requests are rejected.</param>
-internal sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
+internal sealed record DiskMetrics(long Bytes, long FreeBytes, bool IsFull);
 
 /// <summary>A topic's traffic counters on one node, since that node started.</summary>
-internal sealed record TopicFigures(
-    string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
+internal sealed record TopicMetrics(
+    string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaMetrics> Replicas);
 
 /// <summary>The metrics of one partition replica.</summary>
 /// <param name="IsFenced">Whether the replica failed after a storage error.</param>
 /// <param name="HighWatermark">The high watermark as this replica knows it; −1 if unknown.</param>
 /// <param name="Bytes">The size of its segments.</param>
 /// <param name="Waiting">Delayed and retry records that are not due yet.</param>
-internal readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
+internal readonly record struct ReplicaMetrics(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
 {
     /// <summary>The partition's size in the object store. Valid on its leader.</summary>
     public long RemoteBytes { get; init; }
@@ -90,4 +90,4 @@ internal readonly record struct ReplicaFigures(int Partition, bool IsLeader, boo
 
 /// <summary>A group's committed offset in one partition.</summary>
 /// <param name="Offset">The committed offset: that of the next record to read.</param>
-internal readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);
+internal readonly record struct CommittedOffsetMetrics(string GroupId, TopicPartition Partition, long Offset);

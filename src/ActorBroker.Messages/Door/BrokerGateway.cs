@@ -12,9 +12,9 @@ public static class BrokerGateway
     public static Config Config { get; } = ConfigurationFactory.ParseString("""
         akka.remote.dot-netty.tcp.maximum-frame-size = 8m    # as nodes have it: Akka drops a larger message, with a line in its log
         akka.actor {
-          serializers.actorbroker-gateway = "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages"
+          serializers.actorbroker-gateway = "ActorBroker.Messages.Door.GatewaySerializer, ActorBroker.Messages"
           serialization-bindings { "ActorBroker.Messages.Door.IGatewayMessage, ActorBroker.Messages" = actorbroker-gateway }
-          serialization-identifiers { "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages" = 4712 }
+          serialization-identifiers { "ActorBroker.Messages.Door.GatewaySerializer, ActorBroker.Messages" = 4712 }
         }
         """);
 }

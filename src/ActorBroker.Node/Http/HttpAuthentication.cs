@@ -75,8 +75,8 @@ internal static class HttpAuthentication
     {
         var isConsole = api.Anonymous == AnonymousAccess.Console;
 
-        // HttpConsoleServesStrangers: the console also serves remote clients that have not authenticated.
-        var isAllowedAddress = !isConsole || TransportSecurity.IsLoopback(caller.Address) || node.Settings.HttpConsoleServesStrangers;
+        // HttpConsoleAllowsRemote: the console also serves remote clients that have not authenticated.
+        var isAllowedAddress = !isConsole || TransportSecurity.IsLoopback(caller.Address) || node.Settings.HttpConsoleAllowsRemote;
         if (isAllowedAddress && IsAccessibleFrom(node, caller.Address) && caller.CanDescribeAnyTopic) return null;
 
         return !isConsole

@@ -38,7 +38,7 @@ internal sealed record NodeView(
     // The number of the node's replicas that have failed.
     int Fenced,
     long? Bytes,
-    DiskFigures? Disk,
+    DiskMetrics? Disk,
     int? Connections,
     Rates? Rates)
 {

@@ -11,7 +11,7 @@ internal sealed record UploadView(
     [property: Description("Not uploaded yet.")] long PendingBytes,
     [property: Description("How long the oldest upload that is due has waited.")] long LagMs)
 {
-    public static UploadView? Of(ReplicaFigures? leader) =>
+    public static UploadView? Of(ReplicaMetrics? leader) =>
         leader is { } known ? new(known.RemoteBytes, known.UploadPendingBytes, (long)known.UploadLag.TotalMilliseconds) : null;
 }
 

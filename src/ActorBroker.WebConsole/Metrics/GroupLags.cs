@@ -18,7 +18,7 @@ internal static class GroupLags
     /// coordinator.</param>
     /// <returns>By group.</returns>
     public static ILookup<string, PartitionLag> Of(
-        IEnumerable<PositionFigures> reported,
+        IEnumerable<CommittedOffsetMetrics> reported,
         Func<TopicPartition, long?> endOf,
         ILookup<string, PartitionLag>? before,
         Func<PartitionLag, bool> mayStillExist,

@@ -16,7 +16,7 @@ internal readonly record struct Rates(double RecordsIn, double BytesIn, double R
 /// <summary>The metrics of a node that responded.</summary>
 /// <param name="Rates">Without internal topics; null until the node has responded twice.</param>
 /// <param name="Fenced">The number of its replicas that are offline after a storage error.</param>
-internal sealed record NodeSample(NodeFigures Metrics, Rates? Rates, long Bytes, int Fenced);
+internal sealed record NodeSample(NodeMetrics Metrics, Rates? Rates, long Bytes, int Fenced);
 
 /// <param name="IsStale">The leader or the coordinator is unavailable, so the offsets are the last known ones.</param>
 internal readonly record struct SampledProgress(PartitionProgress Progress, bool IsStale)
@@ -29,12 +29,12 @@ internal sealed class Sample
 {
     private readonly Dictionary<NodeId, NodeSample> _nodes = [];
     private readonly Dictionary<string, (Rates Rates, long Bytes)> _topics = [];
-    private readonly Dictionary<TopicPartition, ReplicaFigures> _leaders = [];
+    private readonly Dictionary<TopicPartition, ReplicaMetrics> _leaders = [];
     private readonly Dictionary<(TopicPartition, NodeId), long> _replicaBytes = [];
     private readonly ClusterImage _image;
 
     /// <summary>The last report on each partition that no leader reports now.</summary>
-    private readonly Dictionary<TopicPartition, ReplicaFigures> _lastKnownLeaderMetrics;
+    private readonly Dictionary<TopicPartition, ReplicaMetrics> _lastKnownLeaderMetrics;
 
     /// <param name="before">The sample that rates are computed against; null at first.</param>
     /// <param name="since">The time since <paramref name="before"/> was taken.</param>
@@ -42,7 +42,7 @@ internal sealed class Sample
     /// <param name="last">The latest sample, whose lags are used where the new ones are unknown.</param>
     public Sample(
         ClusterImage image,
-        IReadOnlyDictionary<NodeId, NodeFigures> nodes,
+        IReadOnlyDictionary<NodeId, NodeMetrics> nodes,
         IReadOnlyDictionary<string, string>? states,
         Sample? before,
         TimeSpan since,
@@ -112,7 +112,7 @@ internal sealed class Sample
         topic.Partitions.All(each => _leaders.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
 
     /// <returns>The leader's metrics of the partition, or null if no leader reported them.</returns>
-    public ReplicaFigures? LeaderMetricsOf(TopicPartition partition) => _leaders.TryGetValue(partition, out var metrics) ? metrics : null;
+    public ReplicaMetrics? LeaderMetricsOf(TopicPartition partition) => _leaders.TryGetValue(partition, out var metrics) ? metrics : null;
 
     /// <summary>A group's progress in the topics in which it has a commit or a member. A partition without a leader keeps its last known
     /// offsets.</summary>
@@ -136,7 +136,7 @@ internal sealed class Sample
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
 
-    private void Add(NodeId node, NodeFigures metrics, NodeFigures? before, double seconds)
+    private void Add(NodeId node, NodeMetrics metrics, NodeMetrics? before, double seconds)
     {
         var earlier = before?.Topics.ToDictionary(topic => topic.Name);
         var (total, bytes, failed) = (default(Rates), 0L, 0);
@@ -161,7 +161,7 @@ internal sealed class Sample
     }
 
     /// <summary>Returns 0 for a counter that has decreased, because counters reset when a node restarts or a topic is recreated.</summary>
-    private static Rates RatesBetween(TopicFigures? before, TopicFigures now, double seconds)
+    private static Rates RatesBetween(TopicMetrics? before, TopicMetrics now, double seconds)
     {
         return new(
             Rate(before?.RecordsIn, now.RecordsIn), Rate(before?.BytesIn, now.BytesIn), Rate(before?.RecordsOut, now.RecordsOut),

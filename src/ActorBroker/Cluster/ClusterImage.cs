@@ -34,7 +34,7 @@ internal sealed record ClusterImage(
     public ImmutableDictionary<string, UserImage> Users { get; init; } = ImmutableDictionary<string, UserImage>.Empty;
 
     /// <summary>The ACLs.</summary>
-    public AccessBook Access { get; init; } = AccessBook.Empty;
+    public AclTable Access { get; init; } = AclTable.Empty;
 
     /// <summary>The groups that override settings.</summary>
     internal ImmutableDictionary<string, GroupConfigured> GroupConfigs { get; init; } = ImmutableDictionary<string, GroupConfigured>.Empty;

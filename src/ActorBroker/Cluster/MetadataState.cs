@@ -46,8 +46,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             TopicDefaults = (snapshot.TopicDefaults ?? []).ToImmutableDictionary(),
             Quotas = (snapshot.Quotas ?? []).ToImmutableDictionary(quota => quota.Entity, quota => quota.Limits.ToImmutableDictionary()),
             Users = (snapshot.Users ?? []).ToImmutableDictionary(user => user.Name, ImageOf),
-            // An AccessBook is the set of a cluster's ACLs.
-            Access = snapshot.Access is { } rules ? new AccessBook([.. rules]) : AccessBook.Empty,
+            // An AclTable is the set of a cluster's ACLs.
+            Access = snapshot.Access is { } rules ? new AclTable([.. rules]) : AclTable.Empty,
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
             ClusterVersion = snapshot.ClusterVersion,
             Agreed = new AgreedSettings(snapshot.NodeSettings ?? []),

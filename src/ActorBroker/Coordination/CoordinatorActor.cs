@@ -222,7 +222,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         _isReading = Records.IsOpen;
         if (_isReading)
         {
-            Records.Tell(new FindOffset(_loadId, OffsetQuestion.Earliest, 0, Records.Epoch));
+            Records.Tell(new FindOffset(_loadId, OffsetQuery.Earliest, 0, Records.Epoch));
         }
 
         // The timer also retries a request that gets no response.

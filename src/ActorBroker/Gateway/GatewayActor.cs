@@ -21,7 +21,6 @@ namespace ActorBroker.Gateway;
 
 /// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerGateway"/>. A request for a
 /// partition led elsewhere is forwarded once, to the leader's gateway.</summary>
-/// <remarks>"Door" is the gateway's name in the public API.</remarks>
 internal sealed class GatewayActor : ReceiveActor, IWithTimers
 {
     /// <summary>The client ID of senders in the node's own actor system. A remote sender is listed under the name of its system.</summary>
@@ -33,7 +32,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan TopicPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeServices _node;
-    private readonly DoorSettings _settings;
+    private readonly GatewaySettings _settings;
     private readonly int _frameBytes = RemoteFrame.RecordBytesMax(Context.System.Settings.Config);
     private readonly Dictionary<RequestId, GatewayRequest> _pending = [];
 
@@ -48,7 +47,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
     private readonly bool _isInternal;
 
     /// <param name="isInternal">True for the internal gateway, which writes only the node's records and accepts no client messages.</param>
-    public GatewayActor(NodeServices node, DoorSettings settings, bool isInternal)
+    public GatewayActor(NodeServices node, GatewaySettings settings, bool isInternal)
     {
         (_node, _settings, _isInternal) = (node, settings, isInternal);
         _permissions = new ClientPermissions(
@@ -147,7 +146,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
             request.Partition = route.Actor;
             if (read.Offset is Read.Earliest or Read.Latest)
             {
-                var lookup = read.Offset == Read.Earliest ? OffsetQuestion.Earliest : OffsetQuestion.Latest;
+                var lookup = read.Offset == Read.Earliest ? OffsetQuery.Earliest : OffsetQuery.Latest;
                 route.Actor.Tell(new FindOffset(Begin(request), lookup, -1, LeaderEpoch.None), Self);
             }
             else

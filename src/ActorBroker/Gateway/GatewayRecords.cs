@@ -13,10 +13,10 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
     /// <summary>The size of a record without its key, value and headers.</summary>
     private const int RecordBytes = 64;
 
-    private readonly List<DoorRecord> _items = [];
+    private readonly List<GatewayRecord> _items = [];
     private long _bytes;
 
-    public IReadOnlyList<DoorRecord> Items => _items;
+    public IReadOnlyList<GatewayRecord> Items => _items;
 
     /// <summary>The offset to resume from, or null if all records fit.</summary>
     public long? Next { get; private set; }
@@ -50,7 +50,7 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
             var headers = record.HeaderCount == 0
                 ? []
                 : record.Headers.ToList().ConvertAll(
-                    header => new DoorHeader(
+                    header => new GatewayHeader(
                         header.Key, header.Value is { } value ? new ReadOnlyMemory<byte>(value) : default(ReadOnlyMemory<byte>?)));
             var headerBytes = headers.Sum(header => RecordBytes + (3L * header.Name.Length) + (header.Value?.Length ?? 0));
             _bytes += RecordBytes + record.Key.Span.Length + record.Value.Span.Length + headerBytes;
@@ -62,7 +62,7 @@ internal sealed class GatewayRecords(Offset from, int bytesMax, int frameBytes =
                     : $"the record at offset {record.Offset} has {_bytes} bytes, and {frameBytes} fit into a message ({RemoteFrame.Key})";
             }
 
-            _items.Add(new DoorRecord(record.Offset.Value, record.Timestamp, Bytes(record.Key), Bytes(record.Value), headers));
+            _items.Add(new GatewayRecord(record.Offset.Value, record.Timestamp, Bytes(record.Key), Bytes(record.Value), headers));
         }
 
         return records.Error == BatchError.None ? null : $"the batch at offset {batch.BaseOffset} cannot be read: {records.Error}";

@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace ActorBroker.Gateway;
 
 /// <summary>A pending gateway request.</summary>
-/// <remarks>Owner: the <see cref="GatewayActor"/>. "Door" is the gateway's name in the public API.</remarks>
+/// <remarks>Owner: the <see cref="GatewayActor"/>.</remarks>
 /// <param name="isForwarded">Another node's gateway has forwarded it.</param>
 internal sealed class GatewayRequest(IActorRef client, IGatewayMessage message, bool isForwarded, TimeSpan deadline)
 {

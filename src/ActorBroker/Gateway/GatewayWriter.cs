@@ -16,7 +16,7 @@ namespace ActorBroker.Gateway;
 /// <param name="permissions">Null for the internal gateway, whose records need no checks.</param>
 /// <param name="begin">Registers a request that awaits a reply.</param>
 internal sealed class GatewayWriter(
-    NodeServices node, DoorSettings settings, ClientPermissions? permissions, IActorRef self, Func<GatewayRequest, RequestId> begin)
+    NodeServices node, GatewaySettings settings, ClientPermissions? permissions, IActorRef self, Func<GatewayRequest, RequestId> begin)
 {
     /// <summary>The records that await schema validation. A costly one delays only its sender's records for its topic.</summary>
     private readonly Dictionary<(string Topic, string ClientId), ValidationQueue> _validating = [];

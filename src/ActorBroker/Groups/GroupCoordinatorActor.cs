@@ -180,7 +180,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnHeartbeat(GroupHeartbeat command)
     {
         var error = _store.FindGroup(command.GroupId) is { } group ? group.Heartbeat(command, Now) : GroupError.UnknownMember;
-        Sender.Tell(new GroupAnswered(command.Id, error));
+        Sender.Tell(new GroupResponded(command.Id, error));
     }
 
     private void OnConsumerHeartbeat(ConsumerHeartbeat command)
@@ -380,19 +380,19 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         if (!_store.ContainsGroup(command.GroupId))
         {
-            Sender.Tell(new GroupAnswered(command.Id, GroupError.GroupNotFound));
+            Sender.Tell(new GroupResponded(command.Id, GroupError.GroupNotFound));
             return;
         }
 
         if (_store.FindGroup(command.GroupId) is { State: not GroupState.Empty } || _store.Consumers.FindAlive(command.GroupId) is not null)
         {
-            Sender.Tell(new GroupAnswered(command.Id, GroupError.NonEmptyGroup));
+            Sender.Tell(new GroupResponded(command.Id, GroupError.NonEmptyGroup));
             return;
         }
 
         var client = Sender;
         var partitions = _store.OffsetsOf(command.GroupId).Keys.Union(_store.PendingOf(command.GroupId));
-        Delete(command.GroupId, [.. partitions], alsoGroup: true, error => client.Tell(new GroupAnswered(command.Id, error)));
+        Delete(command.GroupId, [.. partitions], alsoGroup: true, error => client.Tell(new GroupResponded(command.Id, error)));
     }
 
     private void Delete(string group, ImmutableArray<TopicPartition> partitions, bool alsoGroup, Action<GroupError> respond)

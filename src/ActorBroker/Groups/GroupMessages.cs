@@ -128,7 +128,7 @@ internal sealed record SyncedGroup(RequestId Id, GroupError Error, string? Proto
     public static SyncedGroup Refused(RequestId id, GroupError error) => new(id, error, null, null, []);
 }
 
-/// <summary>Command: a classic member's heartbeat. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: a classic member's heartbeat. Answered by <see cref="GroupResponded"/>.</summary>
 internal sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
 {
     /// <summary>The client's address and port; null if unknown.</summary>
@@ -136,7 +136,7 @@ internal sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generati
 }
 
 /// <summary>A reply that has only an error code.</summary>
-internal sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
+internal sealed record GroupResponded(RequestId Id, GroupError Error) : IReply;
 
 /// <summary>A member that leaves; a static one may be named by its instance id alone.</summary>
 /// <param name="Reason">The client's reason for leaving (KIP-800), or null.</param>
@@ -213,7 +213,7 @@ internal sealed record OffsetsFetched(
 /// <see cref="OffsetsCommitted"/>.</summary>
 internal sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
 
-/// <summary>Command: delete an empty group. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: delete an empty group. Answered by <see cref="GroupResponded"/>.</summary>
 internal sealed record DeleteGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>Command: describe a group. Answered by <see cref="GroupDescribed"/>.</summary>

@@ -199,7 +199,7 @@ internal sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, O
 internal sealed record FetchRefused(RequestId Id, FetchError Error, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>What a <see cref="FindOffset"/> looks for.</summary>
-internal enum OffsetQuestion
+internal enum OffsetQuery
 {
     /// <summary>The high watermark.</summary>
     Latest,
@@ -224,13 +224,13 @@ internal enum OffsetQuestion
 }
 
 /// <summary>Command: find an offset. Answered by <see cref="OffsetFound"/> or <see cref="FetchRefused"/>.</summary>
-/// <param name="Timestamp">Milliseconds since 1970, for <see cref="OffsetQuestion.AtTimestamp"/>.</param>
-internal sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
+/// <param name="Timestamp">Milliseconds since 1970, for <see cref="OffsetQuery.AtTimestamp"/>.</param>
+internal sealed record FindOffset(RequestId Id, OffsetQuery Query, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>The <c>read_committed</c> isolation level: the search ends at the last stable offset.</summary>
     public bool IsCommittedOnly { get; init; }
 
-    /// <summary><see cref="OffsetQuestion.Latest"/> waits until a majority has confirmed that this replica still leads.</summary>
+    /// <summary><see cref="OffsetQuery.Latest"/> waits until a majority has confirmed that this replica still leads.</summary>
     public bool ConfirmsLeader { get; init; }
 }
 

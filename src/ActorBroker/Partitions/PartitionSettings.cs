@@ -7,14 +7,14 @@ namespace ActorBroker.Partitions;
 /// <summary>broker.partition.* – documented in reference.conf, where the defaults are.</summary>
 /// <param name="OpeningMax">The limit of partitions that open or delete their files at once.</param>
 /// <param name="IdleTimeout">A partition that is idle for this long is passivated; null disables passivation.</param>
-/// <param name="AwakeMax">Above this many active partitions, idle ones are passivated sooner.</param>
+/// <param name="ActiveMax">Above this many active partitions, idle ones are passivated sooner.</param>
 internal sealed record PartitionSettings(
     int AppendsPendingMax,
     int WriteBytesMax,
     int ParkedFetchesMax,
     int OpeningMax,
     TimeSpan? IdleTimeout,
-    int AwakeMax)
+    int ActiveMax)
 {
     /// <summary>broker.raft.*</summary>
     internal RaftTiming Timing { get; init; } = RaftTiming.Default;
@@ -38,7 +38,7 @@ internal sealed record PartitionSettings(
             IdleTimeout: at.Text("idle-timeout") is "off" or "false" or "infinite"
                 ? null
                 : at.Duration("idle-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
-            AwakeMax: at.Count("active-max", min: 1, max: 1_000_000))
+            ActiveMax: at.Count("active-max", min: 1, max: 1_000_000))
         {
             PreparedMax = at.Count("prepared-max", min: 0, max: 10_000),
             UploadsMax = at.Count("uploads-max", min: 1, max: 256),

@@ -37,7 +37,7 @@ internal sealed class PeerRequest
     /// <summary>Takes ownership of the records.</summary>
     public void Add(ReplicaEnvelope envelope, int bytes)
     {
-        _body.Mails.Add(ReplicaEnvelopeCodec.Write(envelope));    // Mails is the wire name of the partitions' Raft messages
+        _body.Envelopes.Add(ReplicaEnvelopeCodec.Write(envelope));    // Envelopes is the wire name of the partitions' Raft messages
         Bytes += bytes;
         if (envelope.Records is { } records)
         {
@@ -52,7 +52,7 @@ internal sealed class PeerRequest
     {
         try
         {
-            _body.NeedsNoAnswer = !HasResponse;
+            _body.NeedsNoResponse = !HasResponse;
             RequestEncoder.Encode(_frame, version, 0, client, _body);
             await connection.SendAsync(_frame.Segments).ConfigureAwait(false);
         }
@@ -68,7 +68,7 @@ internal sealed class PeerRequest
         _records.ForEach(static records => records.Dispose());
         _records.Clear();
         _body.Messages.Clear();
-        _body.Mails.Clear();
+        _body.Envelopes.Clear();
         (_body.SenderNumber, _body.ReceiverNumber, _body.DiskPressure) = (0, 0, 0);
         (Bytes, HasResponse) = (0, false);
     }

@@ -3,12 +3,12 @@ using System.Runtime.Serialization;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Log;
 using ActorBroker.Raft;
-using Wire = ActorBroker.Kafka.Messages.PeerMessagesRequest.PartitionMail;
+using Wire = ActorBroker.Kafka.Messages.PeerMessagesRequest.PartitionEnvelope;
 
 namespace ActorBroker.Replication;
 
 /// <summary>Encodes a <see cref="ReplicaEnvelope"/>: the Raft message, with the topic's id as its group, and the raw records.</summary>
-/// <remarks>The wire type keeps its released names. <c>PartitionMail</c> is one message for one partition, and <c>SenderNumber</c> and
+/// <remarks><c>PartitionEnvelope</c> is one message for one partition, and <c>SenderNumber</c> and
 /// <c>ReceiverNumber</c> are the session numbers of the two replicas.</remarks>
 internal static class ReplicaEnvelopeCodec
 {

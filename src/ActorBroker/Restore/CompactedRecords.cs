@@ -15,7 +15,7 @@ internal sealed class CompactedRecords(BucketContext node, TopicPartition name, 
     {
         SortedDictionary<string, string> values = new(StringComparer.Ordinal);
         var next = (await node.AskAsync<OffsetFound>(
-            leader.Actor, id => new FindOffset(id, OffsetQuestion.Earliest, -1, leader.Epoch))).Offset;
+            leader.Actor, id => new FindOffset(id, OffsetQuery.Earliest, -1, leader.Epoch))).Offset;
         while (true)
         {
             var fetched = await node.AskAsync<Fetched>(

@@ -78,7 +78,7 @@ internal sealed class OffsetSnapshots(BucketContext node, CancellationToken ct)
         if (offsets[0].IsShare)
         {
             var starts = offsets.Select(each => (new GroupPartition(each.TopicId, each.Partition), each.Offset));
-            return (await node.AskAsync<GroupAnswered>(node.Groups, id => new AlterShareOffsets(id, group, [.. starts]))).Error;
+            return (await node.AskAsync<GroupResponded>(node.Groups, id => new AlterShareOffsets(id, group, [.. starts]))).Error;
         }
 
         var now = node.Clock.GetUtcNow().ToUnixTimeMilliseconds();

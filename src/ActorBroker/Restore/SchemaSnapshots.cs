@@ -104,7 +104,7 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
     {
         List<SnapshotRecord> records = [];
         var next = (await node.AskAsync<OffsetFound>(
-            leader.Actor, id => new FindOffset(id, OffsetQuestion.Earliest, -1, leader.Epoch))).Offset;
+            leader.Actor, id => new FindOffset(id, OffsetQuery.Earliest, -1, leader.Epoch))).Offset;
         while (true)
         {
             var fetched = await node.AskAsync<Fetched>(leader.Actor, id => new Fetch(id, next, ByteSizes.MiB, 0, leader.Epoch));

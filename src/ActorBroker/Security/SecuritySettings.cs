@@ -11,7 +11,7 @@ namespace ActorBroker.Security;
 /// <param name="Tls">Null: the node has no certificate.</param>
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
 internal sealed record SecuritySettings(
-    TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
+    TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, AuthenticationSettings Authentication, bool IsAudited, string? AuditTopic)
 {
     /// <summary>Maps the name that <see cref="CertificateUser"/> selects to a user name.</summary>
     public NameRules CertificateRules { get; init; } = NameRules.Default;
@@ -23,7 +23,7 @@ internal sealed record SecuritySettings(
     internal bool DisconnectsOnPasswordChange { get; init; }
 
     /// <inheritdoc cref="TokenSettings.Console"/>
-    internal SingleSignOnSettings? SingleSignOn => Logins.Tokens?.Console;
+    internal SingleSignOnSettings? SingleSignOn => Authentication.Tokens?.Console;
 
     public static SecuritySettings Read(SettingsReader at) => Read(at, publicOrigin: null);
 
@@ -49,7 +49,7 @@ internal sealed record SecuritySettings(
             ? throw at.Wrong("authorization", "would deny everything, since no user could create ACLs: name super-users or administrators.")
             : new SecuritySettings(
                 TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access,
-                new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"), publicOrigin)), at.Flag("audit"), auditTopic)
+                new AuthenticationSettings(administrators, TokenSettings.Read(at.At("oauth"), publicOrigin)), at.Flag("audit"), auditTopic)
             {
                 CertificateRules = ReadRules(at, "certificate-user-rules"),
                 IsAuditTopicAuto = isAuto,

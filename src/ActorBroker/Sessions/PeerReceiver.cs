@@ -218,7 +218,7 @@ internal sealed class PeerReceiver : IRunnable
 
         DeliverNodeMessages(request);
         var hasMemory = HasMemoryForRecords;
-        foreach (var envelope in request.Mails)
+        foreach (var envelope in request.Envelopes)
         {
             if (!ReplicaEnvelopeCodec.TryRead(envelope, _peer, Peers.Identity.Node, out var topicId, out var message, out var refusal))
             {
@@ -233,7 +233,7 @@ internal sealed class PeerReceiver : IRunnable
             }
         }
 
-        if (!request.NeedsNoAnswer)
+        if (!request.NeedsNoResponse)
         {
             // It acknowledges this request and all earlier ones.
             using var response = new WireWriter();

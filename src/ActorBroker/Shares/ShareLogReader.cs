@@ -22,17 +22,17 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
     /// <summary>When the pending lookup began, or null.</summary>
     public long? LookupStartedAt { get; private set; }
 
-    public void FindLogStart() => Find(OffsetQuestion.Earliest, 0, isCommittedOnly: false);
+    public void FindLogStart() => Find(OffsetQuery.Earliest, 0, isCommittedOnly: false);
 
-    public void FindLogEnd(ShareGroupConfig config) => Find(OffsetQuestion.Latest, 0, config.IsCommittedOnly);
+    public void FindLogEnd(ShareGroupConfig config) => Find(OffsetQuery.Latest, 0, config.IsCommittedOnly);
 
-    public void FindFirstSince(long timestamp) => Find(OffsetQuestion.AtTimestamp, timestamp, isCommittedOnly: false);
+    public void FindFirstSince(long timestamp) => Find(OffsetQuery.AtTimestamp, timestamp, isCommittedOnly: false);
 
     public void FindResetOffset(ShareGroupConfig config)
     {
         var since = Math.Max(0, node.WallTime.ToUnixTimeMilliseconds() - (long)(config.ResetAge ?? default).TotalMilliseconds);
-        var kind = config.ResetAge is not null ? OffsetQuestion.AtTimestamp
-            : config.OffsetReset == "earliest" ? OffsetQuestion.Earliest : OffsetQuestion.Latest;
+        var kind = config.ResetAge is not null ? OffsetQuery.AtTimestamp
+            : config.OffsetReset == "earliest" ? OffsetQuery.Earliest : OffsetQuery.Latest;
         Find(kind, since, config.IsCommittedOnly);
     }
 
@@ -117,7 +117,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
         return true;
     }
 
-    private void Find(OffsetQuestion kind, long timestamp, bool isCommittedOnly)
+    private void Find(OffsetQuery kind, long timestamp, bool isCommittedOnly)
     {
         _lookup = new FindOffset(NextId(), kind, timestamp, route.Epoch) { IsCommittedOnly = isCommittedOnly };
         LookupStartedAt = node.Now;

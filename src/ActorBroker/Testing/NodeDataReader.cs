@@ -22,13 +22,12 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
         image.ForClients.Topics.Values.Where(topic => !topic.IsInternal)
             .ToImmutableSortedDictionary(topic => topic.Name, topic => topic.Partitions.Length);
 
-    // DoorRecord is the record type of the Akka gateway, which the public API calls Door.
-    public async Task<IReadOnlyList<DoorRecord>> ReadAsync(string topic, int? partition)
+    public async Task<IReadOnlyList<GatewayRecord>> ReadAsync(string topic, int? partition)
     {
         ThrowIfStopped();
         var known = image.ForClients.Topic(topic)
             ?? throw new ArgumentException($"There is no topic {topic}; there are: {string.Join(", ", Topics.Keys)}.");
-        List<DoorRecord> records = [];
+        List<GatewayRecord> records = [];
         foreach (var number in partition is { } one ? [one] : known.Partitions.Select(each => each.Number))
         {
             await ReadAsync(new TopicPartition(topic, number), records).ConfigureAwait(false);
@@ -44,7 +43,7 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
         (await AskGroupsAsync<OffsetsFetched>(new FetchOffsets(default, group, [partition])).ConfigureAwait(
             false))?.Offsets[0].Offset?.Offset.Value;
 
-    private async Task ReadAsync(TopicPartition name, List<DoorRecord> records)
+    private async Task ReadAsync(TopicPartition name, List<GatewayRecord> records)
     {
         var partition = directory.FindLeader(name)?.Actor ?? throw new ArgumentException($"This node does not hold {name}.");
         var from = await StartAsync().ConfigureAwait(false);
@@ -82,7 +81,7 @@ internal sealed class NodeDataReader(ActorSystem system, PublishedImage image, P
 
         async Task<Offset> StartAsync() =>
             As<OffsetFound>(
-                await AskAsync(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
+                await AskAsync(new FindOffset(default, OffsetQuery.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
 
         T As<T>(IReply reply) => reply switch
         {

@@ -61,7 +61,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         };
         return message switch
         {
-            ITransactionCommand command => new TransactionAnswered(command.Id, error),
+            ITransactionCommand command => new TransactionResponded(command.Id, error),
             ListTransactions list =>
                 new TransactionsListed(list.Id, reason == CoordinatorRefusal.NotCoordinator ? TransactionError.None : error, []),
             _ => null,
@@ -118,7 +118,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     {
         foreach (var entry in _entries.Values)
         {
-            entry.Waiting?.Client.Tell(new TransactionAnswered(entry.Waiting.Value.Id, error));
+            entry.Waiting?.Client.Tell(new TransactionResponded(entry.Waiting.Value.Id, error));
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private void OnAdd(ITransactionCommand command, long producerId, short epoch, IEnumerable<TopicPartition> partitions)
     {
         var client = Sender;
-        Action<TransactionError> respond = error => client.Tell(new TransactionAnswered(command.Id, error));
+        Action<TransactionError> respond = error => client.Tell(new TransactionResponded(command.Id, error));
         if (_entries.GetValueOrDefault(command.TransactionalId) is not { } entry)
         {
             respond(TransactionError.InvalidProducerIdMapping);
@@ -224,7 +224,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             return;
         }
 
-        Sender.Tell(new TransactionAnswered(command.Id, _entries.GetValueOrDefault(command.TransactionalId) is { } entry
+        Sender.Tell(new TransactionResponded(command.Id, _entries.GetValueOrDefault(command.TransactionalId) is { } entry
             ? entry.State.Check(command.ProducerId, command.ProducerEpoch, command.Partition)
             : TransactionError.InvalidProducerIdMapping));
     }
@@ -242,7 +242,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         var step = entry.IsStoring
             ? TransactionError.ConcurrentTransactions
             : entry.State.End(
-                command.ProducerId, command.ProducerEpoch, command.IsCommitted, command.Rises, command.FreshProducerId, WallNow);
+                command.ProducerId, command.ProducerEpoch, command.IsCommitted, command.BumpsEpoch, command.FreshProducerId, WallNow);
         StoreAndRespond(entry, step, error =>
         {
             if (error != TransactionError.None)
@@ -447,7 +447,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private sealed record ExpireIds;
 }
 
-/// <summary>A partition's <see cref="CheckTransaction"/>, forwarded by its node. The reply is <see cref="TransactionAnswered"/>.</summary>
+/// <summary>A partition's <see cref="CheckTransaction"/>, forwarded by its node. The reply is <see cref="TransactionResponded"/>.</summary>
 /// <param name="MayJoin">Adds the partition to the transaction if it is not part of it yet (KIP-890).</param>
 internal sealed record CheckInTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, TopicPartition Partition, bool MayJoin)

@@ -28,21 +28,21 @@ internal sealed record BeginProducer(
 /// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: the producer ID and epoch to use next.</summary>
 internal sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
 
-/// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionAnswered"/> once that is
+/// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionResponded"/> once that is
 /// stored.</summary>
 internal sealed record AddToTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions)
         : ITransactionCommand;
 
 /// <summary>A reply that has only an error code.</summary>
-internal sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
+internal sealed record TransactionResponded(RequestId Id, TransactionError Error) : IReply;
 
 /// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/> once the markers are written, or after a short
 /// wait.</summary>
-/// <param name="Rises">Bumps the producer epoch (transaction protocol version 2).</param>
+/// <param name="BumpsEpoch">Bumps the producer epoch (transaction protocol version 2).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
 internal sealed record FinishTransaction(
-    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1)
+    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool BumpsEpoch, long FreshProducerId = -1)
         : ITransactionCommand;
 
 /// <summary>Command: describe a transactional ID. Answered by <see cref="TransactionDescribed"/>.</summary>

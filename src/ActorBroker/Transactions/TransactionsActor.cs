@@ -49,7 +49,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         Receive<ListTransactions>(OnList);
         Receive<CheckTransaction>(OnCheck);
         Receive<TransactionCheckRequest>(OnRemoteCheck);
-        Receive<TransactionAnswered>(responded => CompleteCheck(responded.Id.Call, responded.Error));
+        Receive<TransactionResponded>(responded => CompleteCheck(responded.Id.Call, responded.Error));
         Receive<TransactionCheckResponded>(responded => CompleteCheck(responded.CorrelationId, (TransactionError)responded.Error));
         Receive<WriteMarkers>(OnWriteMarkers);
         Receive<MarkersWritten>(pending => FindLocalCoordinator(pending.TransactionalId)?.Tell(pending));
@@ -85,7 +85,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         else
         {
             Sender.Tell(
-                new TransactionAnswered(
+                new TransactionResponded(
                     command.Id, Topic is null ? TransactionError.CoordinatorNotAvailable : TransactionError.NotCoordinator));
         }
     }

@@ -36,7 +36,7 @@ internal sealed class RegistryServerActor : ReceiveActor, IWithTimers
 
         // A deposed leader may not have the schema that a producer has just registered.
         var id = Begin(new(Sender, request.CorrelationId, route, request.TopicId == route.TopicId ? Math.Max(0, request.From) : 0));
-        route.Actor.Tell(new FindOffset(id, OffsetQuestion.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true });
+        route.Actor.Tell(new FindOffset(id, OffsetQuery.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true });
     }
 
     private void OnReply(IReply reply)

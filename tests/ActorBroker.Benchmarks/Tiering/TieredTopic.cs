@@ -86,7 +86,7 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
     public async Task<PartitionDescription> DescribeAsync() => (await Admin.FindTopicAsync(name))!.Partitions[0];
 
     /// <param name="node">Null for the leader.</param>
-    public async Task<ReplicaFigures> ReplicaAsync(NodeId? node = null) =>
+    public async Task<ReplicaMetrics> ReplicaAsync(NodeId? node = null) =>
         (await Admin.DescribeMetricsAsync(node ?? (await DescribeAsync()).Leader))!.Topics.Single(topic => topic.Name == name).Replicas[0];
 
     public Task UploadedAsync(int megabytes, long localBytesMax = long.MaxValue) => UntilAsync(async () =>

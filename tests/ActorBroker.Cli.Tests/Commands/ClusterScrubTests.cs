@@ -361,7 +361,7 @@ public sealed class ClusterScrubTests : IAsyncLifetime, IDisposable
             await AllReplicasAsync(replica => replica.RemoteBytes > 0 && replica.Bytes <= localBytes);
         }
 
-        Task AllReplicasAsync(Func<ReplicaFigures, bool> holds) => Task.WhenAll(_nodes.Keys.Select(id => Eventually.TrueAsync(async () =>
+        Task AllReplicasAsync(Func<ReplicaMetrics, bool> holds) => Task.WhenAll(_nodes.Keys.Select(id => Eventually.TrueAsync(async () =>
             (await admin.DescribeMetricsAsync(new NodeId(id)))!.Topics.Any(each => each.Name == "t" && each.Replicas.Any(holds)))));
     }
 

@@ -117,7 +117,7 @@ public sealed class UnreadRecordsTests : IAsyncLifetime
         await Eventually.TrueAsync(async () => await ReplicaAsync() is { LogStart: 1, HighWatermark: 3 });
         await _node.StopAsync();
 
-        async Task<ReplicaFigures?> ReplicaAsync()
+        async Task<ReplicaMetrics?> ReplicaAsync()
         {
             using var admin = new BrokerAdmin(_node.Bootstrap);
             return (await admin.DescribeMetricsAsync(new NodeId(1)))!.Topics.FirstOrDefault(topic => topic.Name == "tiered")?.Replicas[0];

@@ -56,5 +56,5 @@ public sealed class AlarmTests
     };
 
     private static Alarm[] AllOf(params AlarmData[][] nodes) => Alarm.AllOf(
-        nodes.Index().ToDictionary(node => new NodeId(node.Index + 1), node => new NodeFigures(null, 0, [], []) { Alarms = node.Item }));
+        nodes.Index().ToDictionary(node => new NodeId(node.Index + 1), node => new NodeMetrics(null, 0, [], []) { Alarms = node.Item }));
 }

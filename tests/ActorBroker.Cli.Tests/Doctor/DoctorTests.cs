@@ -105,7 +105,7 @@ public sealed class DoctorTests
     public void No_election_is_advised_for_a_preferred_leader_with_a_full_disk()
     {
         var sample = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2))
-            .With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
+            .With(new NodeMetrics(new DiskMetrics(1_000, 1, true), 0, [], []));
 
         Assert.Empty(TopicChecks.Of(sample, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
     }
@@ -202,9 +202,9 @@ public sealed class DoctorTests
         Assert.Equal("certificate-expired: doctor", Text(NoticeChecks.Of(healthy.With(expired))));
         var lossy = Metrics(free: 500) with { Notices = [("possible-loss", "t", "t-0 may have lost records")] };
         Assert.Equal("possible-loss: trash list", Text(AlarmChecks.Of(healthy.With(lossy))));
-        ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
+        ReplicaMetrics late = new() { UploadLag = TimeSpan.FromMinutes(6) };
         Assert.Equal("upload-lag: top", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
-        ReplicaFigures lost = new() { LostObject = "the object does not exist" };
+        ReplicaMetrics lost = new() { LostObject = "the object does not exist" };
         Assert.Equal("object-lost: doctor", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [lost])] })));
 
         ClusterSample Among(params NodeDescription[] all) =>
@@ -212,8 +212,8 @@ public sealed class DoctorTests
 
         static string Check(ClusterSample sample) => Text(NodeChecks.Of(sample, ClientSecurity.None));
 
-        static NodeFigures Metrics(long free, long bytes = 400, bool isFenced = false) =>
-            new(new DiskFigures(1_000, free, free < 10), 0, [new("t", 0, 0, 0, 0, [new(0, true, isFenced, 0, bytes)])], []);
+        static NodeMetrics Metrics(long free, long bytes = 400, bool isFenced = false) =>
+            new(new DiskMetrics(1_000, free, free < 10), 0, [new("t", 0, 0, 0, 0, [new(0, true, isFenced, 0, bytes)])], []);
     }
 
     [Fact]

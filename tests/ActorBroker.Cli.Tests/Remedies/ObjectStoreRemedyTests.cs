@@ -85,9 +85,9 @@ public sealed class ObjectStoreRemedyTests : RemedyFixture, IDisposable
         await AwaitUploadAsync();
     }
 
-    private Task<ReplicaFigures> AwaitUploadAsync() =>
+    private Task<ReplicaMetrics> AwaitUploadAsync() =>
         Eventually.GetAsync(ReplicaAsync, replica => replica is { RemoteBytes: > 0, Bytes: 0 });
 
-    private async Task<ReplicaFigures> ReplicaAsync() =>
+    private async Task<ReplicaMetrics> ReplicaAsync() =>
         (await Cluster.Admin.DescribeMetricsAsync(new(1)))!.Topics.Single(topic => topic.Name == "orders").Replicas[0];
 }

@@ -13,7 +13,7 @@ internal static class ClusterSamples
         new ClusterState(
             new("id", new(1), [.. Enumerable.Range(1, 3).Select(id => new NodeDescription(new(id), "127.0.0.1", 9091 + id, ""))]), topics,
             [], new HashSet<NodeId>()),
-        new Dictionary<NodeId, NodeFigures>(),
+        new Dictionary<NodeId, NodeMetrics>(),
         new Dictionary<NodeId, string>(),
         new Dictionary<TopicPartition, long>(),
         [],
@@ -25,8 +25,8 @@ internal static class ClusterSamples
         new(name, Guid.Empty, false,
             [new(0, new(leader), LeaderEpoch.None, [.. replicas.Select(IdOf)], [.. (inSync ?? replicas).Select(IdOf)])]);
 
-    public static ClusterSample With(this ClusterSample sample, NodeFigures metrics) =>
-        sample with { Metrics = new Dictionary<NodeId, NodeFigures> { [new(1)] = metrics } };
+    public static ClusterSample With(this ClusterSample sample, NodeMetrics metrics) =>
+        sample with { Metrics = new Dictionary<NodeId, NodeMetrics> { [new(1)] = metrics } };
 
     private static NodeId IdOf(char digit) => new(digit - '0');
 }

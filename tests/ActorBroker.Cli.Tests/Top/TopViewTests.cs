@@ -81,7 +81,7 @@ public sealed class TopViewTests
     public void Restarted_node_and_broker_without_metrics_give_plausible_rates()
     {
         var (before, now) = (At(0, written: 500, read: 0), At(1, written: 800, read: 0));
-        var none = new Dictionary<NodeId, NodeFigures>();
+        var none = new Dictionary<NodeId, NodeMetrics>();
 
         Assert.Equal(0, TopView.Of(At(2, written: 3, read: 0), now, null, TimeProvider.System).Total.RecordsIn);
         Assert.Equal(
@@ -112,7 +112,7 @@ public sealed class TopViewTests
 
     private static ClusterSample At(int seconds, long written, long read) =>
         ClusterSamples.Of(ClusterSamples.Topic("idle"), ClusterSamples.Topic("orders"))
-        .With(new(new DiskFigures(1L << 32, 1L << 30, false), 5, [new("orders", written, written * 1024, read, read * 1024, [])], [])) with
+        .With(new(new DiskMetrics(1L << 32, 1L << 30, false), 5, [new("orders", written, written * 1024, read, read * 1024, [])], [])) with
         {
             Ends = new Dictionary<TopicPartition, long> { [Orders] = written },
             CommittedOffsets = [new("billing", Orders, read)],

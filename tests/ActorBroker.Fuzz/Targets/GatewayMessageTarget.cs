@@ -7,7 +7,7 @@ namespace ActorBroker.Fuzz.Targets;
 /// <summary>The serialized messages of the Akka gateway.</summary>
 internal sealed class GatewayMessageTarget : FuzzTarget
 {
-    private static readonly DoorSerializer Serializer = new(null!);
+    private static readonly GatewaySerializer Serializer = new(null!);
 
     private static readonly IGatewayMessage[] Messages =
     [
@@ -16,7 +16,7 @@ internal sealed class GatewayMessageTarget : FuzzTarget
         new Produced("orders", 3, 8, 7),
         new ProduceFailed("orders", "no leader", true, 7),
         new Read("orders", 3, Read.Latest, 1000) { WaitMax = TimeSpan.FromSeconds(1), Correlation = 9 },
-        new Records("orders", 3, 5, 9, [new DoorRecord(4, 5, null, "value"u8.ToArray(), [new("name", null)])], 9),
+        new Records("orders", 3, 5, 9, [new GatewayRecord(4, 5, null, "value"u8.ToArray(), [new("name", null)])], 9),
         new ReadFailed("orders", 3, "no leader", true, 9),
         // PassedOn wraps a request that one gateway forwards to another.
         new PassedOn(new Read("orders", 3, 4)),

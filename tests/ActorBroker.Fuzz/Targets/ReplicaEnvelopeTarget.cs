@@ -28,8 +28,8 @@ internal sealed class ReplicaEnvelopeTarget : FuzzTarget
 
         var (from, to) = (seed.Name.Contains(" 1 ", StringComparison.Ordinal) ? 1 : 2, seed.Name.EndsWith('1') ? 1 : 2);
 
-        // Mails is the wire name of the envelopes with Raft messages.
-        foreach (var envelope in request.Mails)
+        // Envelopes is the wire name of the envelopes with Raft messages.
+        foreach (var envelope in request.Envelopes)
         {
             if (ReplicaEnvelopeCodec.TryRead(envelope, from, to, out _, out var message, out _)
                 && (message.From.Node, message.To.Node) != (from, to))
@@ -44,7 +44,7 @@ internal sealed class ReplicaEnvelopeTarget : FuzzTarget
         using var records = message is AppendRequest ? BatchLease.CopyOf([1, 2, 3]) : null;
         using var writer = new WireWriter();
         var envelope = ReplicaEnvelopeCodec.Write(new ReplicaEnvelope(ControllerSamples.Id, 3, 1, message, records));
-        new PeerMessagesRequest { Mails = [envelope, envelope] }.Write(writer, PeerHandshake.MessagesVersion);
+        new PeerMessagesRequest { Envelopes = [envelope, envelope] }.Write(writer, PeerHandshake.MessagesVersion);
         return writer.ToArray();
     }
 }

@@ -15,7 +15,7 @@ internal sealed class SaslTarget : FuzzTarget
         ScramMechanism.Sha256, new byte[32], [1, 2, 3, 4], Scram.IterationsMin);
 
     private readonly SaslMechanisms _authenticator = new(
-        new LoginSettings(
+        new AuthenticationSettings(
             ImmutableDictionary<string, ScramCredential>.Empty, new TokenSettings(new Uri("https://x/keys"), "x", "y", "sub")),
         user => user == "alice" ? [Known] : [],
         count => new byte[count],

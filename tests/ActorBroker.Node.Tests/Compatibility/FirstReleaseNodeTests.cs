@@ -40,8 +40,7 @@ public sealed class FirstReleaseNodeTests : IDisposable
             Assert.Equal([8, 12], offsets.OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
         }
 
-        // Door is the Akka gateway's name in the released API.
-        static IEnumerable<string> Lines(int partition, IEnumerable<DoorRecord> records) =>
+        static IEnumerable<string> Lines(int partition, IEnumerable<GatewayRecord> records) =>
             from record in records
             let headers = record.Headers.Select(header => $"{header.Name}={Encoding.UTF8.GetString(header.Value!.Value.Span)}")
             select $"{partition}/{record.Offset} {record.TimestampMs} {record.KeyText} {string.Join(',', headers)} {record.ValueText}";

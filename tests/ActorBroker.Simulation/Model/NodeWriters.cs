@@ -46,7 +46,7 @@ internal sealed class NodeWriters(ScriptContext run)
         {
             var produce = new Produce(topic.Name, MemoryOf(record.Content.Key), MemoryOf(record.Content.Value))
             {
-                Headers = [.. record.Content.Headers.Select(header => new DoorHeader(header.Key, MemoryOf(header.Value)))],
+                Headers = [.. record.Content.Headers.Select(header => new GatewayHeader(header.Key, MemoryOf(header.Value)))],
                 TimestampMs = record.SentTimestamp,
             };
             var reply = await gateway.Ask<IGatewayMessage>(produce, Timeout.InfiniteTimeSpan);

@@ -107,15 +107,8 @@ public sealed class ConventionTests
     /// <summary><c>Readability</c> lists words that standard terms have replaced in identifiers. The samples are exempt, because the
     /// bookshop sample uses one of them, "book", in its ordinary sense.</summary>
     [Fact]
-    public void Only_released_identifiers_have_retired_words()
-    {
-        string[] ofAkka = ["Nobody", "IsNobody", "InternalCurrentActorCellKeeper"];
-        var released = Repository.Files("src").Where(path => path.EndsWith("PublicAPI.Shipped.txt", StringComparison.Ordinal))
-            .Select(Repository.Read).SelectMany(Readability.ReleasedNames).Concat(ofAkka).ToHashSet();
-
-        None(Repository.Sources.Where(file => !file.IsIn("src/Samples/")).SelectMany(file => Readability.RetiredWords(
-            file, name => released.Contains(name) || released.Contains($"{Path.GetFileNameWithoutExtension(file.Path)}:{name}"))));
-    }
+    public void Identifiers_have_no_retired_words() =>
+        None(Repository.Sources.Where(file => !file.IsIn("src/Samples/")).SelectMany(Readability.RetiredWords));
 
     private static void None(IEnumerable<Finding> findings)
     {

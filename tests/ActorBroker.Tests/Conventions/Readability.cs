@@ -56,6 +56,10 @@ public static partial class Readability
         ["wishes"] = "requests",
     };
 
+    /// <summary>Akka's names, and those that the manual or the templates show.</summary>
+    private static readonly string[] Exempt =
+        ["Nobody", "IsNobody", "InternalCurrentActorCellKeeper", "Door", "DropAnswer", "Felt", "AnswerAsync", "RegistryAnswer"];
+
     /// <summary>The lines of a multi-line string are exempt, because breaking one would change the string.</summary>
     public static IEnumerable<Finding> LongLines(SourceFile file)
     {
@@ -72,20 +76,12 @@ public static partial class Readability
         }
     }
 
-    /// <param name="isReleased">Whether an identifier is a released name, which has to stay.</param>
-    public static IEnumerable<Finding> RetiredWords(SourceFile file, Func<string, bool> isReleased) =>
+    public static IEnumerable<Finding> RetiredWords(SourceFile file) =>
         from identifier in Identifier().Matches(file.IsGenerated ? "" : file.Code)
         from word in Word().Matches(identifier.Value.Replace("andOver", "andover", StringComparison.Ordinal))
         let term = Retired.GetValueOrDefault(word.Value) ?? Retired.GetValueOrDefault(word.Value.TrimEnd('s'))
-        where term is not null && !isReleased(identifier.Value)
+        where term is not null && !Exempt.Contains(identifier.Value)
         select new Finding(file.Path, file.LineAt(identifier.Index), $"`{identifier.Value}` has a retired word: write {term}.");
-
-    /// <summary>The names in a list of public API: types and members, and each parameter as <c>Type:parameter</c>.</summary>
-    public static IEnumerable<string> ReleasedNames(SourceFile list) => list.Text.Split('\n').SelectMany(line =>
-    {
-        var names = Identifier().Matches(line).Select(name => name.Value).ToLookup(name => char.IsUpper(name[0]));
-        return names[true].Concat(names[true].SelectMany(_ => names[false], (type, parameter) => $"{type}:{parameter}"));
-    });
 
     [GeneratedRegex(@"\b[A-Za-z_]\w*")]
     private static partial Regex Identifier();

@@ -19,7 +19,8 @@ public sealed class ReadabilityTests
     [InlineData("var answers = HandOver(_isAsleep);", 3)]
     [InlineData("void Request_is_answered();", 1)]
     [InlineData("var keyboard = email; // the door", 0)]
-    [InlineData("DoorSettings settings;", 0)]
-    public void Retired_word_is_found_in_identifiers_that_are_not_released(string code, int count) =>
-        Assert.Equal(count, Readability.RetiredWords(new SourceFile("src/A.cs", code), name => name == "DoorSettings").Count());
+    [InlineData("DoorSettings settings;", 1)]
+    [InlineData("var sender = ActorRefs.Nobody;", 0)]
+    public void Retired_word_is_found_in_identifiers_that_are_not_exempt(string code, int count) =>
+        Assert.Equal(count, Readability.RetiredWords(new SourceFile("src/A.cs", code)).Count());
 }

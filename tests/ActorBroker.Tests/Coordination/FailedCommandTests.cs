@@ -28,7 +28,7 @@ public sealed class FailedCommandTests : SessionKit
         Load(log);
 
         transactions.Tell(Begin(2, TooLong), Client);
-        Client.ExpectMsg(new TransactionAnswered(new RequestId(2, 0), TransactionError.Failed));
+        Client.ExpectMsg(new TransactionResponded(new RequestId(2, 0), TransactionError.Failed));
 
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.CoordinatorNotAvailable));
 

@@ -56,7 +56,7 @@ public sealed class GroupReplayTests : SessionKit
     {
         using var live = Load(new ModelLog());
         live.Ask<OffsetsCommitted>(Commit(9, producer: 1));
-        Assert.Equal(GroupError.None, live.Ask<GroupAnswered>(new DeleteGroup(default, "g")).Error);
+        Assert.Equal(GroupError.None, live.Ask<GroupResponded>(new DeleteGroup(default, "g")).Error);
         live.Ask<Appended>(Marker(1, 1, commits: true));
 
         Assert.Null(Committed(live));

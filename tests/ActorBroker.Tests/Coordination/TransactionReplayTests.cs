@@ -20,7 +20,7 @@ public sealed class TransactionReplayTests : SessionKit
         log.Add(TransactionRecords.KeyOf("id"), TransactionRecords.ValueOf(open with { Status = TransactionStatus.PrepareCommit })[..9]);
         using var live = CoordinatorHarness.ForTransactions(Sys, log);
 
-        Assert.Equal(TransactionError.CoordinatorNotAvailable, live.Ask<TransactionAnswered>(Describe).Error);
+        Assert.Equal(TransactionError.CoordinatorNotAvailable, live.Ask<TransactionResponded>(Describe).Error);
         Clock.Advance(TimeSpan.FromSeconds(10));
         Assert.Empty(log.Requests);
     }

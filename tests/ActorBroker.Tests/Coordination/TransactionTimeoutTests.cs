@@ -55,7 +55,7 @@ public sealed class TransactionTimeoutTests : SessionKit
         coordinator.StepClock(TimeSpan.FromMinutes(stepMinutes));
 
         var producer = coordinator.Ask<ProducerBegun>(new BeginProducer(default, "id", Timeout, -1, -1, FreshProducerId: 7));
-        coordinator.Ask<TransactionAnswered>(
+        coordinator.Ask<TransactionResponded>(
             new AddToTransaction(default, "id", producer.ProducerId, producer.ProducerEpoch, [new TopicPartition("t", 0)]));
         return coordinator;
     }

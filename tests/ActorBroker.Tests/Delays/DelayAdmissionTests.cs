@@ -33,7 +33,7 @@ public sealed class DelayAdmissionTests
     private static DelayRefusal? Split(
         TopicSettings topic, string allowed = "billing.", string partnerPolicy = "delete", int valueBytes = 1)
     {
-        var acls = new AccessBook([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
+        var acls = new AclTable([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
         var permissions = new ClientPermissions(new AccessSettings(true, []), () => acls, "1.1.1.1") { User = "alice" };
         var writer = new BatchWriter { Codec = CompressionCodec.Zstd };
         writer.Add(1, NullableBytes.Null, new byte[valueBytes], [new("deliver-after", "1s"u8.ToArray())]);

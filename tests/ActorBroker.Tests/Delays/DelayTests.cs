@@ -196,7 +196,7 @@ public sealed class DelayTests(DeliveryNode fixture)
     {
         await fixture.Client.CreateTopicAsync("door");
 
-        var produce = new Produce("door", null, "later"u8.ToArray()) { Headers = [new DoorHeader("deliver-after", "1s"u8.ToArray())] };
+        var produce = new Produce("door", null, "later"u8.ToArray()) { Headers = [new GatewayHeader("deliver-after", "1s"u8.ToArray())] };
         var gateway = fixture.Node.System.ActorSelection(BrokerGateway.Path);
 
         Assert.Equal(-1, (await gateway.Ask<Produced>(produce, TimeSpan.FromSeconds(30))).Offset);

@@ -78,8 +78,8 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
     }
 
     /// <summary>All readable records once everything due is released. To know when that is, it sends a probe record that is due now and
-    /// waits for it. A <c>DoorRecord</c> is the record type of the Akka gateway's API.</summary>
-    internal async Task<DoorRecord[]> DueAsync(string topic)
+    /// waits for it. A <c>GatewayRecord</c> is the record type of the Akka gateway's API.</summary>
+    internal async Task<GatewayRecord[]> DueAsync(string topic)
     {
         var probe = $"probe-{++_probes}";
         await SendAsync(topic, $"{probe}:{probe} deliver-after=0");
@@ -93,7 +93,7 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
     internal async Task<string[]> AwaitAsync(string topic, int count) =>
         [.. (await Eventually.GetAsync(() => Node.ReadAsync(topic), records => records.Count >= count)).Select(Text)];
 
-    internal static string Text(DoorRecord record) => string.Join(' ', [
+    internal static string Text(GatewayRecord record) => string.Join(' ', [
         record.Key is { } key ? $"{Encoding.UTF8.GetString(key.Span)}:{record.ValueText}" : record.ValueText,
         .. record.Headers.Select(
             header => header.Value is { } value ? $"{header.Name}={Encoding.UTF8.GetString(value.Span)}" : header.Name)]);

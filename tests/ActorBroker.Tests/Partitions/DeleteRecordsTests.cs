@@ -54,7 +54,7 @@ public sealed class DeleteRecordsTests
 
     private static async Task<long> LogStartAsync(ReplicaTrio trio, int leader)
     {
-        var reply = await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None));
+        var reply = await trio.AskAsync(leader, new FindOffset(default, OffsetQuery.Earliest, 0, LeaderEpoch.None));
         return Assert.IsType<OffsetFound>(reply).Offset.Value;
     }
 }

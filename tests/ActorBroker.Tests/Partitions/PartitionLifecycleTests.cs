@@ -19,7 +19,7 @@ public sealed class PartitionLifecycleTests
         "Memberships":[{"Offset":-1,"Epoch":0,"Voters":[{"Node":1,"Incarnation":0}],"Learners":[]}],"StartingOver":null}
         """;
 
-    private static readonly FindOffset ConfirmedEnd = new(default, OffsetQuestion.Latest, 0, LeaderEpoch.None) { ConfirmsLeader = true };
+    private static readonly FindOffset ConfirmedEnd = new(default, OffsetQuery.Latest, 0, LeaderEpoch.None) { ConfirmsLeader = true };
     private static readonly PartitionMove AddNode2 = new(1, NodeId.None, new NodeId(2));
 
     [Theory]

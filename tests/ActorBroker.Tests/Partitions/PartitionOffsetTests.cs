@@ -16,7 +16,7 @@ public sealed class PartitionOffsetTests
 
         Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, new DeleteRecords(default, new Offset(3))));
 
-        Assert.Equal(3, await FindAsync(trio, OffsetQuestion.Latest));
+        Assert.Equal(3, await FindAsync(trio, OffsetQuery.Latest));
     }
 
     [Fact]
@@ -32,8 +32,8 @@ public sealed class PartitionOffsetTests
 
         await trio.ReassignAsync(5, from: 2, to: 3);
 
-        Assert.Equal(1, await FindAsync(trio, OffsetQuestion.MaxTimestamp));
-        Assert.Equal(-1, await FindAsync(trio, OffsetQuestion.AtTimestamp, 4001));
+        Assert.Equal(1, await FindAsync(trio, OffsetQuery.MaxTimestamp));
+        Assert.Equal(-1, await FindAsync(trio, OffsetQuery.AtTimestamp, 4001));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class PartitionOffsetTests
         await trio.AreSameAsync(1, 2, 3);
     }
 
-    private static async Task<long> FindAsync(ReplicaTrio trio, OffsetQuestion query, long timestamp = 0)
+    private static async Task<long> FindAsync(ReplicaTrio trio, OffsetQuery query, long timestamp = 0)
     {
         var request = new FindOffset(default, query, timestamp, LeaderEpoch.None) { IsCommittedOnly = true };
         return Assert.IsType<OffsetFound>(await trio.AskAsync(await trio.LeaderAsync(above: 0, 1, 2, 3), request)).Offset.Value;

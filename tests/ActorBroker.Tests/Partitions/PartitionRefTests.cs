@@ -86,7 +86,7 @@ public sealed class PartitionRefTests : TestKit
         Watch(_route);
         _route.Tell(new Append(new RequestId(1, 0), BatchLease.CopyOf([1]), Acks.All), TestActor);
         _route.End();
-        _route.Tell(new FindOffset(new RequestId(2, 0), OffsetQuestion.Latest, 0, LeaderEpoch.None), TestActor);
+        _route.Tell(new FindOffset(new RequestId(2, 0), OffsetQuery.Latest, 0, LeaderEpoch.None), TestActor);
 
         Assert.Equal(AppendError.NotLeader, ExpectMsg<AppendRefused>().Error);
         ExpectTerminated(_route);

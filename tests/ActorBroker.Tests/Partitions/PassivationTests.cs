@@ -106,16 +106,16 @@ public sealed class PassivationTests
         await using var sole = await SolePartition.StartAsync(NoTicks, ForEver);
         await sole.StoreAsync("a", "b", "c");
         Assert.IsType<RecordsDeleted>(await AskAsync(sole.Node, new DeleteRecords(default, new Offset(1))));
-        var earliest = await FindAsync(sole.Node, OffsetQuestion.Earliest);
-        var latest = await FindAsync(sole.Node, OffsetQuestion.Latest);
+        var earliest = await FindAsync(sole.Node, OffsetQuery.Earliest);
+        var latest = await FindAsync(sole.Node, OffsetQuery.Latest);
         await PassivateAsync(sole.Node);
 
-        Assert.Equal(earliest, await FindAsync(sole.Node, OffsetQuestion.Earliest));
-        Assert.Equal(latest, await FindAsync(sole.Node, OffsetQuestion.Latest));
+        Assert.Equal(earliest, await FindAsync(sole.Node, OffsetQuery.Earliest));
+        Assert.Equal(latest, await FindAsync(sole.Node, OffsetQuery.Latest));
         Assert.Equal((1, 3), (earliest.Offset.Value, latest.Offset.Value));
         Assert.False(await IsActiveAsync(sole.Node));
 
-        Assert.Equal(1, (await FindAsync(sole.Node, OffsetQuestion.MaxTimestamp)).Offset.Value);
+        Assert.Equal(1, (await FindAsync(sole.Node, OffsetQuery.MaxTimestamp)).Offset.Value);
         Assert.True(await IsActiveAsync(sole.Node));
     }
 
@@ -127,7 +127,7 @@ public sealed class PassivationTests
         await PassivateAsync(sole.Node);
 
         var refused = Assert.IsType<FetchRefused>(
-            await AskAsync(sole.Node, new FindOffset(default, OffsetQuestion.Latest, 0, new LeaderEpoch(7))));
+            await AskAsync(sole.Node, new FindOffset(default, OffsetQuery.Latest, 0, new LeaderEpoch(7))));
 
         Assert.Equal(FetchError.UnknownLeaderEpoch, refused.Error);
     }
@@ -225,7 +225,7 @@ public sealed class PassivationTests
         Assert.False(await IsActiveAsync(sole.Node));
         sole.Node.Partitions.Tell(new ApplyRetention());
 
-        var earliest = await Eventually.GetAsync(() => FindAsync(sole.Node, OffsetQuestion.Earliest), found => found.Offset.Value > 0);
+        var earliest = await Eventually.GetAsync(() => FindAsync(sole.Node, OffsetQuery.Earliest), found => found.Offset.Value > 0);
         Assert.Equal(1, earliest.Offset.Value);
         await PassivateAsync(sole.Node);
         sole.Node.Partitions.Tell(new ApplyRetention());
@@ -339,7 +339,7 @@ public sealed class PassivationTests
     private static Task<IReply> AskAsync(PartitionsNode node, IPartitionMessage message) =>
         node.Directory.Find(SolePartition.Name)!.Actor.Ask<IReply>(message, TimeLimit);
 
-    private static async Task<OffsetFound> FindAsync(PartitionsNode node, OffsetQuestion request) =>
+    private static async Task<OffsetFound> FindAsync(PartitionsNode node, OffsetQuery request) =>
         Assert.IsType<OffsetFound>(await AskAsync(node, new FindOffset(default, request, 0, LeaderEpoch.None)));
 
     private sealed class Producer : ReceiveActor

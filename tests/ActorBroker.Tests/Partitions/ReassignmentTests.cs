@@ -74,7 +74,7 @@ public sealed class ReassignmentTests
 
         var leader = await trio.LeaderAsync(above: 1, 2);
         var earliest = Assert.IsType<OffsetFound>(
-            await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None)));
+            await trio.AskAsync(leader, new FindOffset(default, OffsetQuery.Earliest, 0, LeaderEpoch.None)));
         Assert.Equal(2, earliest.Offset.Value);
     }
 

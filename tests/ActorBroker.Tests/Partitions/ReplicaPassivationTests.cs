@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Partitions;
 
 public sealed class ReplicaPassivationTests
 {
-    private static readonly FindOffset ConfirmedEnd = new(default, OffsetQuestion.Latest, 0, LeaderEpoch.None) { ConfirmsLeader = true };
+    private static readonly FindOffset ConfirmedEnd = new(default, OffsetQuery.Latest, 0, LeaderEpoch.None) { ConfirmsLeader = true };
 
     [Fact]
     public async Task An_unused_partition_fails_over_and_survives_restarts_without_a_folder()

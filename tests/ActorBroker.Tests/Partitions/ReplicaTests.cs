@@ -109,7 +109,7 @@ public class ReplicaTests
     public async Task Only_a_confirmed_leader_confirms_the_log_end_offset()
     {
         await using var trio = await ReplicaTrio.StartAsync();
-        var end = new FindOffset(default, OffsetQuestion.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true };
+        var end = new FindOffset(default, OffsetQuery.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true };
         await trio.StoreAsync(1, "a");
         Assert.Equal(new Offset(1), Assert.IsType<OffsetFound>(await trio.AskAsync(1, end)).Offset);
         await trio.QuiescedAsync();
@@ -265,7 +265,7 @@ public class ReplicaTests
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
         Assert.Equal(
             12, Assert.IsType<OffsetFound>(
-                await trio.AskAsync(leader, new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None))).Offset.Value);
+                await trio.AskAsync(leader, new FindOffset(default, OffsetQuery.Earliest, 0, LeaderEpoch.None))).Offset.Value);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ internal sealed class SolePartition : IAsyncDisposable
         var values = new List<string>();
         var epochs = new List<int>();
         var earliest = Assert.IsType<OffsetFound>(
-            await Leader.Ask<IReply>(new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None), TimeLimit));
+            await Leader.Ask<IReply>(new FindOffset(default, OffsetQuery.Earliest, 0, LeaderEpoch.None), TimeLimit));
         var from = earliest.Offset;
         while (true)
         {

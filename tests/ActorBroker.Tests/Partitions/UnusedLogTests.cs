@@ -11,9 +11,9 @@ public sealed class UnusedLogTests
     private readonly PassivatedLog _log = PassivatedLog.New(new LeaderEpoch(1));
 
     [Theory]
-    [InlineData(OffsetQuestion.AtTimestamp)]
-    [InlineData(OffsetQuestion.MaxTimestamp)]
-    internal void A_search_by_time_finds_nothing_without_activation(OffsetQuestion request) =>
+    [InlineData(OffsetQuery.AtTimestamp)]
+    [InlineData(OffsetQuery.MaxTimestamp)]
+    internal void A_search_by_time_finds_nothing_without_activation(OffsetQuery request) =>
         Assert.Equal(Offset.None, Assert.IsType<OffsetFound>(_log.Respond(new FindOffset(default, request, 0, LeaderEpoch.None))).Offset);
 
     [Fact]

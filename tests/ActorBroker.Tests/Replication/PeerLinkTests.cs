@@ -362,16 +362,16 @@ public sealed class PeerLinkTests : TestKit
             {
                 Assert.Equal(1, _authenticator.Peer);
 
-                // Mails is the wire name of the envelopes with Raft messages.
-                network.EnvelopesOfLastRequest = messages.Mails.Count;
-                network._envelopes += messages.Mails.Count;
-                network._acknowledgements += messages.Mails.Count(envelope => envelope.Records is null);
+                // Envelopes is the wire name of the envelopes with Raft messages.
+                network.EnvelopesOfLastRequest = messages.Envelopes.Count;
+                network._envelopes += messages.Envelopes.Count;
+                network._acknowledgements += messages.Envelopes.Count(envelope => envelope.Records is null);
                 network._heartbeats = messages.SenderNumber == 0 ? network._heartbeats : [.. network._heartbeats, messages.SenderNumber];
                 network._received =
                     [.. network._received,
                         .. messages.Messages.Select(
                             message => ((LeaveProgress)_serializer.FromBinary(message.Body.ToArray(), message.Kind)).PartitionsAlone)];
-                return messages.NeedsNoAnswer || network.WithholdsResponses ? null : new PeerMessagesResponse();
+                return messages.NeedsNoResponse || network.WithholdsResponses ? null : new PeerMessagesResponse();
             }
         }
     }

@@ -77,16 +77,16 @@ public sealed class ReplicaEnvelopeCodecTests
     }
 
     /// <summary>Round-trips through the bytes of a request.</summary>
-    private static PeerMessagesRequest.PartitionMail RoundTrip(ReplicaEnvelope envelope)
+    private static PeerMessagesRequest.PartitionEnvelope RoundTrip(ReplicaEnvelope envelope)
     {
         using var writer = new WireWriter();
 
-        // Mails is the wire name of the envelopes with Raft messages.
-        new PeerMessagesRequest { Mails = [ReplicaEnvelopeCodec.Write(envelope)] }.Write(writer, PeerHandshake.MessagesVersion);
+        // Envelopes is the wire name of the envelopes with Raft messages.
+        new PeerMessagesRequest { Envelopes = [ReplicaEnvelopeCodec.Write(envelope)] }.Write(writer, PeerHandshake.MessagesVersion);
         var reader = new WireReader(writer.ToArray());
         var read = PeerMessagesRequest.Read(ref reader, PeerHandshake.MessagesVersion);
         Assert.Equal((WireError.None, 0), (reader.Error, reader.Remaining));
-        return Assert.Single(read.Mails);
+        return Assert.Single(read.Envelopes);
     }
 
     /// <summary>Empties the lists, which records compare by reference. Comparing the results detects a field that the codec does not write,

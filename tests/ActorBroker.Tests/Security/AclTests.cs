@@ -17,7 +17,7 @@ public sealed class AclTests
     [Fact]
     public void No_ACL_allows_more_than_reading_the_audit_topic()
     {
-        var acls = new AccessBook([new(ResourceKind.Topic, "*", false, Alice, "*", AccessOperation.All, true)]);
+        var acls = new AclTable([new(ResourceKind.Topic, "*", false, Alice, "*", AccessOperation.All, true)]);
         var permissions = new ClientPermissions(
             new AccessSettings(true, []) { AuditTopic = "audit" }, () => acls, "1.1.1.1")
         { User = "alice" };
@@ -39,7 +39,7 @@ public sealed class AclTests
         Assert.False(Allows(acls, Read, "orders-2"));
         Assert.False(acls.Allows("User:bob", "10.0.0.1", Read, Topic, "orders"));
         Assert.False(acls.Allows(Alice, "10.0.0.1", Read, Group, "orders"));
-        Assert.False(AccessBook.Empty.Allows(Alice, "10.0.0.1", Read, Topic, "orders"));
+        Assert.False(AclTable.Empty.Allows(Alice, "10.0.0.1", Read, Topic, "orders"));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class AclTests
         permissions.User = "alice";
         Assert.True(permissions.Allows(Read, Topic, "t"));
         Assert.Equal((1 << (int)Read) | (1 << (int)Describe), permissions.OperationsOn(Topic, "t"));
-        acls = AccessBook.Empty;
+        acls = AclTable.Empty;
         Assert.False(permissions.Allows(Read, Topic, "t"));
         permissions.User = "root";
         Assert.True(permissions.Allows(Read, Topic, "t"));
@@ -139,8 +139,8 @@ public sealed class AclTests
     public void Host_address_is_normalized(string host, string kept) =>
         Assert.Equal(kept, new AccessRule(Topic, "t", false, Alice, host, Read, false).Normalized().Host);
 
-    private static bool Allows(AccessBook acls, AccessOperation operation, string topic) =>
+    private static bool Allows(AclTable acls, AccessOperation operation, string topic) =>
         acls.Allows(Alice, "10.0.0.1", operation, Topic, topic);
 
-    private static AccessBook Acls(params AccessRule[] rules) => new([.. rules]);
+    private static AclTable Acls(params AccessRule[] rules) => new([.. rules]);
 }

@@ -118,7 +118,7 @@ public sealed class CertificateChainTests : IDisposable
                   keys = "https://{{listener.LocalEndpoint}}/keys", issuer = i, audience = a, authorities = "{{authorities}}"
                 }
                 """,
-        })).Security.Logins.Tokens!;
+        })).Security.Authentication.Tokens!;
 
         foreach (var untrusted in new[] { "", Write("other", Issue(null)) })
         {

@@ -28,7 +28,7 @@ public sealed class GroupAclTests
 
                 Assert.Equal(expected, MayRead(permissions));
                 Assert.Equal(expected, permissions.AllowsSome(AccessOperation.Read, ResourceKind.Topic));
-                Assert.Equal(expected, permissions.Subject!.MayRead("t", new AccessBook([.. acls])));
+                Assert.Equal(expected, permissions.Subject!.MayRead("t", new AclTable([.. acls])));
                 Assert.Equal(!own.Any(acl => acl.IsAllowed), permissions.HasNoPermissions());
             }
         }
@@ -59,7 +59,7 @@ public sealed class GroupAclTests
 
     private static ClientPermissions PermissionsOf(Func<string?> whyIgnored, params AccessRule[] acls)
     {
-        var stored = new AccessBook([.. acls]);
+        var stored = new AclTable([.. acls]);
         return new ClientPermissions(new AccessSettings(true, []) { WhyGroupsAreIgnored = whyIgnored }, () => stored, Host)
         {
             Identity = new UserIdentity("ann") { Groups = ["Group:a"] },

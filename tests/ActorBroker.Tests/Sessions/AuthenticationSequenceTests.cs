@@ -127,7 +127,7 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     public void Exchange_that_began_before_a_password_change_completes()
     {
         SetCredentials(Known);
-        var authentication = new SessionAuthentication(Secured(LoginSettings.None), new ProbedConnection());
+        var authentication = new SessionAuthentication(Secured(AuthenticationSettings.None), new ProbedConnection());
         authentication.Begin("SCRAM-SHA-256", areTokensRaw: false);
 
         SetCredentials(Another);
@@ -139,7 +139,7 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     [Fact]
     public void Exchange_fails_when_the_name_now_belongs_to_another_user()
     {
-        var authentication = new SessionAuthentication(Secured(LoginSettings.None), new ProbedConnection());
+        var authentication = new SessionAuthentication(Secured(AuthenticationSettings.None), new ProbedConnection());
         _users["alice"] = Another;
 
         Assert.Contains(
@@ -232,13 +232,13 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     private ProbedConnection Open()
     {
         var connection = new ProbedConnection();
-        var node = Secured(LoginSettings.None);
+        var node = Secured(AuthenticationSettings.None);
         var table = RequestTable.Default();
         Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings))));
         return connection;
     }
 
-    private NodeServices Secured(LoginSettings settings)
+    private NodeServices Secured(AuthenticationSettings settings)
     {
         var mechanisms = new SaslMechanisms(
             settings, user => _users.GetValueOrDefault(user, []), count => new byte[count], _ => Task.FromResult(""), TimeProvider.System);

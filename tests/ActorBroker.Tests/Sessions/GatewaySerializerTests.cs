@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Sessions;
 
 public sealed class GatewaySerializerTests
 {
-    private readonly DoorSerializer _serializer = new(null!);
+    private readonly GatewaySerializer _serializer = new(null!);
 
     [Fact]
     public void Messages_round_trip()
@@ -19,7 +19,7 @@ public sealed class GatewaySerializerTests
             (read.Topic, Text(read.Key), Text(read.Value), read.Correlation, read.Partition, read.TimestampMs));
         Assert.Equal([("h", null), ("i", "x")], read.Headers.Select(header => (header.Name, Text(header.Value))));
         Assert.Equal((null, null), (RoundTrip(new Produce("t", "k", "v")).Partition, RoundTrip(new Produce("t", "k", "v")).TimestampMs));
-        var records = RoundTrip(new Records("t", 1, 2, 3, [new DoorRecord(1, 5, null, "v"u8.ToArray(), [])], 4));
+        var records = RoundTrip(new Records("t", 1, 2, 3, [new GatewayRecord(1, 5, null, "v"u8.ToArray(), [])], 4));
         Assert.Equal(
             (1, 2L, 3L, 4L, "v"),
             (records.Partition, records.Next, records.End, records.Correlation, Assert.Single(records.Items).ValueText));

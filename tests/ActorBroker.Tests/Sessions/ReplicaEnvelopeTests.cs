@@ -134,8 +134,8 @@ public sealed class ReplicaEnvelopeTests
         using var dropped = LinkedNodes.Append(0, [1]).Records;
         var request = new PeerMessagesRequest
         {
-            // Mails is the wire name of the envelopes with Raft messages.
-            Mails =
+            // Envelopes is the wire name of the envelopes with Raft messages.
+            Envelopes =
             [
                 ReplicaEnvelopeCodec.Write(LinkedNodes.Append(0, [1]) with { Records = dropped }),
                 ReplicaEnvelopeCodec.Write(new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, vote, null)),
@@ -155,7 +155,7 @@ public sealed class ReplicaEnvelopeTests
     {
         await using var nodes = Start();
         using var connection = await nodes.ConnectAsync();
-        var request = new PeerMessagesRequest { Mails = [new() { Message = new byte[100] }, new() { Message = new byte[5] }] };
+        var request = new PeerMessagesRequest { Envelopes = [new() { Message = new byte[100] }, new() { Message = new byte[5] }] };
 
         await Assert.ThrowsAnyAsync<IOException>(() => PeerHandshake.RequestAsync<PeerMessagesResponse>(
             connection, LinkedNodes.Sender, PeerHandshake.MessagesVersion, request));

@@ -168,7 +168,7 @@ public sealed class RequestRulesTests : KafkaKit
         var session = (await first).SessionId;
         Assert.NotEqual(0, session);
 
-        Image = Image with { Access = AccessBook.Empty };
+        Image = Image with { Access = AclTable.Empty };
         var second = await client.AskAsync<FetchResponse>(new FetchRequest { SessionId = session, SessionEpoch = 1, MaxBytes = 1000 }, 11);
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(second.Responses[0].Partitions[0].ErrorCode));
@@ -182,7 +182,7 @@ public sealed class RequestRulesTests : KafkaKit
         var waiting = client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 20_000), 11);
         var fetch = partition.ExpectMsg<Fetch>();
 
-        Image = Image with { Access = AccessBook.Empty };
+        Image = Image with { Access = AclTable.Empty };
         partition.Reply(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1), Offset.Zero));
 
         var response = (await waiting).Responses[0].Partitions[0];
@@ -290,7 +290,7 @@ public sealed class RequestRulesTests : KafkaKit
     {
         Image = Image with
         {
-            Access = new AccessBook(
+            Access = new AclTable(
                 [.. permissions.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]),
         };
         var connection = new ProbedConnection();

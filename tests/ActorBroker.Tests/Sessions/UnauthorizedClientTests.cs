@@ -29,7 +29,7 @@ public sealed class UnauthorizedClientTests : KafkaKit
     {
         Image = Image with
         {
-            Access = new AccessBook([new AccessRule(ResourceKind.Topic, "other", false, "User:*", "*", AccessOperation.Write, true)]),
+            Access = new AclTable([new AccessRule(ResourceKind.Topic, "other", false, "User:*", "*", AccessOperation.Write, true)]),
         };
         var (client, _) = Open(WithPermissions());
         var large = new ProduceRequest
@@ -41,7 +41,7 @@ public sealed class UnauthorizedClientTests : KafkaKit
             ErrorCode.TopicAuthorizationFailed,
             Error((await client.AskAsync<ProduceResponse>(large, 9)).Responses[0].PartitionResponses[0].ErrorCode));
 
-        Image = Image with { Access = AccessBook.Empty };
+        Image = Image with { Access = AclTable.Empty };
 
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.AskAsync<ProduceResponse>(large, 9));
     }

@@ -75,11 +75,11 @@ public sealed class TransactionsActorTests : SessionKit
         }
 
         Store(log, 1);
-        Client.ExpectMsg(new TransactionAnswered(new RequestId(2, 0), TransactionError.None));
+        Client.ExpectMsg(new TransactionResponded(new RequestId(2, 0), TransactionError.None));
         Store(log, 2);
         for (var partition = 1; partition < 4; partition++)
         {
-            Client.ExpectMsg(new TransactionAnswered(new RequestId(2, partition), TransactionError.None));
+            Client.ExpectMsg(new TransactionResponded(new RequestId(2, partition), TransactionError.None));
         }
 
         ExpectNothing(log);
@@ -99,7 +99,7 @@ public sealed class TransactionsActorTests : SessionKit
 
         // Rises requests an epoch bump at the end of the transaction (KIP-890).
         transactions.Tell(
-            new FinishTransaction(new RequestId(3, 0), "id", 7, 0, IsCommitted: true, Rises: true, FreshProducerId: -1), Client);
+            new FinishTransaction(new RequestId(3, 0), "id", 7, 0, IsCommitted: true, BumpsEpoch: true, FreshProducerId: -1), Client);
         Store(log, 2);
         partition.Reply(new Appended(partition.ExpectMsg<EndTransaction>().Id, Offset.Zero, -1, Offset.Zero));
 

@@ -5,7 +5,7 @@ namespace ActorBroker.WebConsole.Tests.Api;
 
 public sealed class UnknownValueTests
 {
-    private static readonly PositionFigures[] Committed = [new("billing", new("orders", 0), 10)];
+    private static readonly CommittedOffsetMetrics[] Committed = [new("billing", new("orders", 0), 10)];
 
     [Fact]
     public void Lag_is_stale_without_a_leader_or_coordinator_and_unknown_without_an_earlier_value()

@@ -15,7 +15,7 @@ internal static class AclsListCommand
         {
             var principal = context.Get(user) is { } name ? Principals.Parse(name) : null;
             var acls = (await context.Admin.ListAclsAsync(ct: context.Cancellation))
-                .Where(acl => principal is null || acl.Principal == principal || acl.Principal == AccessRule.Everybody)
+                .Where(acl => principal is null || acl.Principal == principal || acl.Principal == AccessRule.AllUsers)
                 .OrderBy(acl => acl.Principal, StringComparer.Ordinal).ThenBy(acl => acl.Resource)
                 .ThenBy(acl => acl.Name, StringComparer.Ordinal).ThenBy(acl => acl.Operation).ToArray();
             var table = new TextTable("USER", "MAY", "WHAT", "FROM");

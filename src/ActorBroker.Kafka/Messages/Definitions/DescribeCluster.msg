@@ -2,7 +2,7 @@ request DescribeClusterRequest key=60 versions=0-2 flexible=0+
   IncludeClusterAuthorizedOperations bool 0+
   EndpointType int8 1+ default=1
   IncludeFencedBrokers bool 2+
-  IncludeFigures bool 0+ tag=1000:0+ default=false
+  IncludeMetrics bool 0+ tag=1000:0+ default=false
   Scrub ScrubCommand 0+ null=0+ tag=1001:0+ default=null
     Action int8 0+
     ScrubId uuid 0+
@@ -32,7 +32,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
     Rack string 0+ null=0+ default=null
     IsFenced bool 2+
   ClusterAuthorizedOperations int32 0+ default=-2147483648
-  Figures FiguresData 0+ null=0+ tag=1000:0+ default=null
+  Metrics MetricsData 0+ null=0+ tag=1000:0+ default=null
     DiskBytes int64 0+
     DiskFreeBytes int64 0+
     IsDiskFull bool 0+

@@ -2,7 +2,7 @@ request PeerMessagesRequest key=30003 versions=0-3 flexible=0+
   Messages []PeerMessage 0+
     Kind string 0+
     Body bytes 0+
-  Mails []PartitionMail 1+
+  Envelopes []PartitionEnvelope 1+
     Partition int32 1+
     LogStart int64 1+
     Message bytes 1+
@@ -15,7 +15,7 @@ request PeerMessagesRequest key=30003 versions=0-3 flexible=0+
     IsRelayed bool 3+ tag=2:3+ default=false
   SenderNumber int64 2+
   ReceiverNumber int64 2+
-  NeedsNoAnswer bool 2+
+  NeedsNoResponse bool 2+
   DiskPressure int8 3+ tag=5:3+ default=0
 
 response PeerMessagesResponse key=30003 versions=0-3 flexible=0+

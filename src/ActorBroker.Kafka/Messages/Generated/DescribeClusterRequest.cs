@@ -20,7 +20,7 @@ internal sealed class DescribeClusterRequest : IRequest
 
     public bool IncludeFencedBrokers { get; set; }
 
-    public bool IncludeFigures { get; set; }
+    public bool IncludeMetrics { get; set; }
 
     public ScrubCommand? Scrub { get; set; }
 
@@ -58,7 +58,7 @@ internal sealed class DescribeClusterRequest : IRequest
             switch (tag)
             {
                 case 1000:
-                    message.IncludeFigures = reader.ReadBool();
+                    message.IncludeMetrics = reader.ReadBool();
                     reader.ExpectAt(end);
                     break;
                 case 1001:
@@ -101,7 +101,7 @@ internal sealed class DescribeClusterRequest : IRequest
         }
 
         var tags = 0u;
-        if (IncludeFigures)
+        if (IncludeMetrics)
         {
             tags++;
         }
@@ -127,11 +127,11 @@ internal sealed class DescribeClusterRequest : IRequest
         }
 
         writer.WriteUnsignedVarInt(tags);
-        if (IncludeFigures)
+        if (IncludeMetrics)
         {
             writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
             {
-                inner.WriteBool(state.Message.IncludeFigures);
+                inner.WriteBool(state.Message.IncludeMetrics);
             });
         }
 

@@ -32,7 +32,7 @@ internal sealed class DescribeClusterResponse : IResponse
 
     public int ClusterAuthorizedOperations { get; set; } = -2147483648;
 
-    public FiguresData? Figures { get; set; }
+    public MetricsData? Metrics { get; set; }
 
     public ScrubData? Scrub { get; set; }
 
@@ -93,7 +93,7 @@ internal sealed class DescribeClusterResponse : IResponse
             switch (tag)
             {
                 case 1000:
-                    message.Figures = reader.ReadInt8() < 0 ? null : FiguresData.Read(ref reader, version);
+                    message.Metrics = reader.ReadInt8() < 0 ? null : MetricsData.Read(ref reader, version);
                     reader.ExpectAt(end);
                     break;
                 case 1001:
@@ -147,7 +147,7 @@ internal sealed class DescribeClusterResponse : IResponse
         writer.WriteInt32(ClusterAuthorizedOperations);
 
         var tags = 0u;
-        if (Figures is not null)
+        if (Metrics is not null)
         {
             tags++;
         }
@@ -173,12 +173,12 @@ internal sealed class DescribeClusterResponse : IResponse
         }
 
         writer.WriteUnsignedVarInt(tags);
-        if (Figures is not null)
+        if (Metrics is not null)
         {
             writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
             {
-                inner.WriteInt8(state.Message.Figures is null ? (sbyte)-1 : (sbyte)1);
-                state.Message.Figures?.Write(inner, state.Version);
+                inner.WriteInt8(state.Message.Metrics is null ? (sbyte)-1 : (sbyte)1);
+                state.Message.Metrics?.Write(inner, state.Version);
             });
         }
 
@@ -274,7 +274,7 @@ internal sealed class DescribeClusterResponse : IResponse
         }
     }
 
-    public sealed class FiguresData
+    public sealed class MetricsData
     {
         private List<TopicData>? _topics;
 
@@ -318,9 +318,9 @@ internal sealed class DescribeClusterResponse : IResponse
 
         public long RepairedBeforeCleanScrub { get; set; }
 
-        public static FiguresData Read(ref WireReader reader, short version)
+        public static MetricsData Read(ref WireReader reader, short version)
         {
-            var message = new FiguresData();
+            var message = new MetricsData();
             message.DiskBytes = reader.ReadInt64();
 
             message.DiskFreeBytes = reader.ReadInt64();

@@ -16,17 +16,17 @@ internal sealed class PeerMessagesRequest : IRequest
 
     private List<PeerMessage>? _messages;
 
-    private List<PartitionMail>? _mails;
+    private List<PartitionEnvelope>? _envelopes;
 
     public List<PeerMessage> Messages { get => _messages ??= []; set => _messages = value; }
 
-    public List<PartitionMail> Mails { get => _mails ??= []; set => _mails = value; }
+    public List<PartitionEnvelope> Envelopes { get => _envelopes ??= []; set => _envelopes = value; }
 
     public long SenderNumber { get; set; }
 
     public long ReceiverNumber { get; set; }
 
-    public bool NeedsNoAnswer { get; set; }
+    public bool NeedsNoResponse { get; set; }
 
     public sbyte DiskPressure { get; set; }
 
@@ -66,13 +66,13 @@ internal sealed class PeerMessagesRequest : IRequest
                 }
                 else if (count > 0)
                 {
-                    var list = new List<PartitionMail>(Math.Min(count, 1024));
+                    var list = new List<PartitionEnvelope>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
                     {
-                        list.Add(PartitionMail.Read(ref reader, version));
+                        list.Add(PartitionEnvelope.Read(ref reader, version));
                     }
 
-                    message.Mails = list;
+                    message.Envelopes = list;
                 }
             }
         }
@@ -89,7 +89,7 @@ internal sealed class PeerMessagesRequest : IRequest
 
         if (version >= 2)
         {
-            message.NeedsNoAnswer = reader.ReadBool();
+            message.NeedsNoResponse = reader.ReadBool();
         }
 
         var tags = reader.ReadTagCount();
@@ -122,8 +122,8 @@ internal sealed class PeerMessagesRequest : IRequest
 
         if (version >= 1)
         {
-            writer.WriteArrayCount(_mails?.Count ?? 0, true);
-            foreach (var element in CollectionsMarshal.AsSpan(_mails))
+            writer.WriteArrayCount(_envelopes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_envelopes))
             {
                 element.Write(writer, version);
             }
@@ -141,7 +141,7 @@ internal sealed class PeerMessagesRequest : IRequest
 
         if (version >= 2)
         {
-            writer.WriteBool(NeedsNoAnswer);
+            writer.WriteBool(NeedsNoResponse);
         }
 
         var tags = 0u;
@@ -191,7 +191,7 @@ internal sealed class PeerMessagesRequest : IRequest
         }
     }
 
-    public sealed class PartitionMail
+    public sealed class PartitionEnvelope
     {
         public int Partition { get; set; }
 
@@ -213,9 +213,9 @@ internal sealed class PeerMessagesRequest : IRequest
 
         public bool IsRelayed { get; set; }
 
-        public static PartitionMail Read(ref WireReader reader, short version)
+        public static PartitionEnvelope Read(ref WireReader reader, short version)
         {
-            var message = new PartitionMail();
+            var message = new PartitionEnvelope();
             if (version >= 1)
             {
                 message.Partition = reader.ReadInt32();

@@ -79,7 +79,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
             }
         }
 
-        group.Outbox.Add((client, new GroupAnswered(command.Id, error)));
+        group.Outbox.Add((client, new GroupResponded(command.Id, error)));
     }
 
     public static void Leave(ConsumerGroup group, LeaveGroup command, IActorRef client, long now) =>

@@ -26,8 +26,8 @@ internal sealed class ConsumerGroupManager(
     private readonly Dictionary<(string Group, string Member), IActorRef> _connections = [];
     private ImmutableDictionary<string, TopicImage> _lastTopics = ImmutableDictionary<string, TopicImage>.Empty;
 
-    // An AccessBook is the set of a cluster's ACLs.
-    private AccessBook _lastAcls = AccessBook.Empty;
+    // An AclTable is the set of a cluster's ACLs.
+    private AclTable _lastAcls = AclTable.Empty;
 
     /// <summary>Whether any group has members or unsaved changes.</summary>
     public bool NeedsTicks => table.Consumers.Groups.Any(group => group.Members.Count > 0 || !IsSaved(group));

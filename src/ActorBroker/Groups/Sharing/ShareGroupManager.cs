@@ -161,7 +161,7 @@ internal sealed class ShareGroupManager(
 
         void Write((byte[] Key, byte[]? Value)[] records, IReply? reply = null) => log.Write(records, isStored =>
         {
-            Respond(client, reply ?? new GroupAnswered(command.Id, GroupError.None), isStored);
+            Respond(client, reply ?? new GroupResponded(command.Id, GroupError.None), isStored);
             if (!isStored)
             {
                 reload();

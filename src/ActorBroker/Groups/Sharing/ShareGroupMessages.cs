@@ -21,7 +21,7 @@ internal sealed record ShareHeartbeatResponded(RequestId Id, int Epoch, int Inte
     public ImmutableArray<string> NewTopics { get; init; } = [];
 }
 
-/// <summary>Command: store where topics end as the group begins to read them. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: store where topics end as the group begins to read them. Answered by <see cref="GroupResponded"/>.</summary>
 internal sealed record BeginShareTopics(RequestId Id, string GroupId, ImmutableDictionary<string, TopicStart> Topics) : IGroupCommand;
 
 /// <summary>Command: describe members and offsets. Answered by <see cref="ShareGroupDescribed"/>.</summary>
@@ -36,7 +36,7 @@ internal sealed record ShareGroupDescribed(
     ImmutableArray<(ShareProfile Profile, int Epoch, PartitionSet Assigned)> Members,
     ImmutableDictionary<GroupPartition, StoredShare> Offsets) : IReply;
 
-/// <summary>Command: set start offsets of an empty group, which is created if needed. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: set start offsets of an empty group, which is created if needed. Answered by <see cref="GroupResponded"/>.</summary>
 internal sealed record AlterShareOffsets(RequestId Id, string GroupId, ImmutableArray<(GroupPartition Partition, long Start)> Offsets)
     : IGroupCommand;
 

@@ -77,7 +77,7 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Sh
     /// <remarks>A tiered partition is left alone: its leader would store a remote root, after which it could not be restored.</remarks>
     public void Prepare(HostedPartition partition, int topicPartitions)
     {
-        var hasRoom = node.ActiveReplicas.Total + OpenLimiter.Waiting < node.Settings.AwakeMax / ActivePerPrepared;
+        var hasRoom = node.ActiveReplicas.Total + OpenLimiter.Waiting < node.Settings.ActiveMax / ActivePerPrepared;
         if (hasRoom && topicPartitions <= node.Settings.PreparedMax
             && partition is { State: HostedState.Passivated, Settings.Tiering.IsEnabled: false })
         {

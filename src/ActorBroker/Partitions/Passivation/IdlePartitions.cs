@@ -23,8 +23,8 @@ internal sealed class IdlePartitions(
     private int _replicaTicks;
     private bool _mayHaveHidden;
 
-    // AwakeMax is the node's limit of active partitions.
-    private bool IsOverLimit => onNode.Total > settings.AwakeMax;
+    // ActiveMax is the node's limit of active partitions.
+    private bool IsOverLimit => onNode.Total > settings.ActiveMax;
 
     public void OnTick()
     {
@@ -50,7 +50,7 @@ internal sealed class IdlePartitions(
             return;
         }
 
-        if (onNode.Total > 2 * settings.AwakeMax)
+        if (onNode.Total > 2 * settings.ActiveMax)
         {
             OnTick();
         }

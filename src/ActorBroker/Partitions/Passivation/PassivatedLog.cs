@@ -89,7 +89,7 @@ internal sealed record PassivatedLog(
     public IReply? Respond(object message) => message switch
     {
         FindOffset request when Epoch == LeaderEpoch.None => new FetchRefused(request.Id, FetchError.NotLeader, Offset.None, Offset.None),
-        FindOffset { ConfirmsLeader: true, Question: OffsetQuestion.Latest } when HasPeers => null,
+        FindOffset { ConfirmsLeader: true, Query: OffsetQuery.Latest } when HasPeers => null,
         FindOffset request => Respond(request),
         ListProducers request when End == Offset.Zero && Epoch != LeaderEpoch.None => new ProducersListed(request.Id, []),
         FindScrubTarget request => ScrubTarget.Of(request, this),
@@ -105,13 +105,13 @@ internal sealed record PassivatedLog(
         }
 
         var mayHideOpenTransaction = !HasPeers && !IsNew;
-        return request.Question switch
+        return request.Query switch
         {
-            OffsetQuestion.Latest when request.IsCommittedOnly && mayHideOpenTransaction => null,
-            OffsetQuestion.Latest => new OffsetFound(request.Id, End, -1, Epoch),
-            OffsetQuestion.Earliest when TieredLogStart != Start => new OffsetFound(request.Id, TieredLogStart, -1, LeaderEpoch.None),
-            OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal => new OffsetFound(request.Id, Start, -1, StartEpoch),
-            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => OffsetLookup.FindTiered(request, Remote),
+            OffsetQuery.Latest when request.IsCommittedOnly && mayHideOpenTransaction => null,
+            OffsetQuery.Latest => new OffsetFound(request.Id, End, -1, Epoch),
+            OffsetQuery.Earliest when TieredLogStart != Start => new OffsetFound(request.Id, TieredLogStart, -1, LeaderEpoch.None),
+            OffsetQuery.Earliest or OffsetQuery.EarliestLocal => new OffsetFound(request.Id, Start, -1, StartEpoch),
+            OffsetQuery.LastTiered or OffsetQuery.EarliestPendingUpload => OffsetLookup.FindTiered(request, Remote),
             _ => TieredLogStart == End ? new OffsetFound(request.Id, Offset.None, -1, LeaderEpoch.None) : null,
         };
     }

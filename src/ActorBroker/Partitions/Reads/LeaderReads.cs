@@ -130,7 +130,7 @@ internal sealed class LeaderReads(PartitionActor actor, Replica replica, LeaderE
         {
             Readers.Refuse(command.Id, error, client);
         }
-        else if (command is { ConfirmsLeader: true, Question: OffsetQuestion.Latest })
+        else if (command is { ConfirmsLeader: true, Query: OffsetQuery.Latest })
         {
             RespondWhenConfirmed(command, client);
         }

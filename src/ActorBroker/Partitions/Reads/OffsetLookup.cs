@@ -14,14 +14,14 @@ internal static class OffsetLookup
         var localStart = Offset.Min(tier.LocalStart, log.Offsets.End);
         var startEpoch = tier.Start < localStart ? LeaderEpoch.None : log.EpochAt(localStart);
         unreadable = null;
-        return command.Question switch
+        return command.Query switch
         {
-            OffsetQuestion.Latest => new OffsetFound(command.Id, end, -1, epoch),
-            OffsetQuestion.Earliest => new OffsetFound(command.Id, tier.Start, -1, startEpoch),
-            OffsetQuestion.EarliestLocal => new OffsetFound(command.Id, localStart, -1, log.EpochAt(localStart)),
-            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => FindTiered(command, tier.Root),
-            OffsetQuestion.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, localStart, end), out unreadable),
-            OffsetQuestion.MaxTimestamp => Hit(command, log.FindMaxTimestamp(localStart, end), out unreadable),
+            OffsetQuery.Latest => new OffsetFound(command.Id, end, -1, epoch),
+            OffsetQuery.Earliest => new OffsetFound(command.Id, tier.Start, -1, startEpoch),
+            OffsetQuery.EarliestLocal => new OffsetFound(command.Id, localStart, -1, log.EpochAt(localStart)),
+            OffsetQuery.LastTiered or OffsetQuery.EarliestPendingUpload => FindTiered(command, tier.Root),
+            OffsetQuery.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, localStart, end), out unreadable),
+            OffsetQuery.MaxTimestamp => Hit(command, log.FindMaxTimestamp(localStart, end), out unreadable),
         };
     }
 
@@ -29,7 +29,7 @@ internal static class OffsetLookup
     public static OffsetFound FindTiered(FindOffset command, RemoteRoot? root)
     {
         var offset = root is not { IsDisabled: false } ? Offset.None
-            : command.Question == OffsetQuestion.EarliestPendingUpload ? root.End
+            : command.Query == OffsetQuery.EarliestPendingUpload ? root.End
             : root.Summary.End > root.Start ? root.End + -1
             : Offset.None;
         return new OffsetFound(command.Id, offset, -1, LeaderEpoch.None);

@@ -88,8 +88,8 @@ internal sealed class RemoteRequests(
     /// <returns>False if that result is final.</returns>
     public bool TryFind(FindOffset request, OffsetFound local, IActorRef client, IActorRef self)
     {
-        var isLargest = request.Question == OffsetQuestion.MaxTimestamp;
-        if (!(isLargest || request.Question == OffsetQuestion.AtTimestamp)
+        var isLargest = request.Query == OffsetQuery.MaxTimestamp;
+        if (!(isLargest || request.Query == OffsetQuery.AtTimestamp)
             || tier.Root!.Summary.MaxTimestamp < (isLargest ? local.Timestamp : request.Timestamp))
         {
             return false;

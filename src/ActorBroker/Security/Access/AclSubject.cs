@@ -11,7 +11,7 @@ internal sealed record AclSubject(string Principal, string Host)
 
     public bool IsMatchedBy(AccessRule acl) => acl.IsAbout(Groups.Contains(acl.Principal) ? acl.Principal : Principal, Host);
 
-    public bool MayRead(string topic, AccessBook acls) =>
+    public bool MayRead(string topic, AclTable acls) =>
         acls.Allows(this, AccessOperation.Read, ResourceKind.Topic, topic)
         && acls.Allows(this, AccessOperation.Describe, ResourceKind.Topic, topic);
 

@@ -26,7 +26,7 @@ internal static class AclValidation
         { Name.Length: 0 or > LengthMax } or { Principal.Length: > LengthMax } or { Host.Length: 0 or > LengthMax } =>
             $"the resource name, principal and host of an ACL have 1 to {LengthMax} characters each",
         _ when acl.Principal.Split(':', 2) is not [{ Length: > 0 }, { Length: > 0 }] =>
-            $"principal '{acl.Principal}' is invalid: write {AccessRule.UserPrefix}NAME, or {AccessRule.Everybody} for all users",
+            $"principal '{acl.Principal}' is invalid: write {AccessRule.UserPrefix}NAME, or {AccessRule.AllUsers} for all users",
         _ => null,
     };
 }

@@ -6,15 +6,15 @@ namespace ActorBroker.Security.Access;
 /// <remarks>Owner: the client's session. Decisions are cached until the ACLs change.</remarks>
 /// <param name="acls">Returns the current ACLs.</param>
 /// <param name="host">The client's address.</param>
-internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook> acls, string host)
+internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> acls, string host)
 {
     private const int CacheSizeMax = 10_000;
 
     /// <summary>The longest topic name. Longer names are not cached, so that a client cannot exhaust memory with them.</summary>
     private const int CachedNameLengthMax = 249;
     private readonly Dictionary<(AccessOperation, ResourceKind, string), bool> _cache = [];
-    private AccessBook _cachedAcls = AccessBook.Empty;
-    private (AccessBook? Acls, bool HasNone) _lastScan;
+    private AclTable _cachedAcls = AclTable.Empty;
+    private (AclTable? Acls, bool HasNone) _lastScan;
     private UserIdentity _identity = UserIdentity.Anonymous;
     private AclSubject _subject = new(AccessRule.UserPrefix + Anonymous, host);
     private bool _isSubjectToAcls = settings.IsOn && !settings.SuperUsers.Contains(AccessRule.UserPrefix + Anonymous);
@@ -99,7 +99,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AccessBook
             || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
             && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
 
-    /// <inheritdoc cref="AccessBook.AllowsSome(string, string, AccessOperation, ResourceKind)"/>
+    /// <inheritdoc cref="AclTable.AllowsSome(string, string, AccessOperation, ResourceKind)"/>
     public bool AllowsSome(AccessOperation operation, ResourceKind resource) =>
         !_isSubjectToAcls || acls().AllowsSome(CurrentSubject(), operation, resource);
 

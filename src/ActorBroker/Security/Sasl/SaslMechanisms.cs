@@ -13,14 +13,14 @@ internal sealed class SaslMechanisms
     private const int NonceBytes = 18;
     private const int SecretBytes = 32;
 
-    private readonly LoginSettings _settings;
+    private readonly AuthenticationSettings _settings;
     private readonly Func<int, byte[]> _random;
 
     /// <param name="find">Looks up the users that are stored in the cluster; see <see cref="UserDirectory"/>.</param>
     /// <param name="random">Returns that many cryptographically random bytes.</param>
     /// <param name="readKeys">Downloads the document at <see cref="TokenSettings.Keys"/>.</param>
     public SaslMechanisms(
-        LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random,
+        AuthenticationSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random,
         Func<Uri, Task<string>> readKeys, TimeProvider clock)
     {
         (_settings, _random) = (settings, random);
@@ -36,7 +36,7 @@ internal sealed class SaslMechanisms
 
     /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys
     /// (fake credentials that hide which users exist) for unknown users.</summary>
-    private static byte[]? SecretOf(LoginSettings settings) => settings.Administrators.IsEmpty ? null : SHA256.HashData(
+    private static byte[]? SecretOf(AuthenticationSettings settings) => settings.Administrators.IsEmpty ? null : SHA256.HashData(
         [.. settings.Administrators.OrderBy(each => each.Key, StringComparer.Ordinal).SelectMany(each => each.Value.ServerKey)]);
 
     /// <summary>All supported mechanisms.</summary>

@@ -24,12 +24,12 @@ internal static class RequestRules
         Unrestricted<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Unrestricted<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
 
-        // Extension fields need permissions: Scrub controls scrubbing, Rebalance balances by load, and IncludeFigures requests metrics.
+        // Extension fields need permissions: Scrub controls scrubbing, Rebalance balances by load, and IncludeMetrics requests metrics.
         // An action that is not named here needs Alter on the cluster. The handler filters IncludeClients and the list of the trash.
         new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
             .ForEntireRequest(body => body switch
             {
-                { Scrub: null, Rebalance: RebalanceOperation.None, IncludeFigures: false } => null,
+                { Scrub: null, Rebalance: RebalanceOperation.None, IncludeMetrics: false } => null,
                 { Scrub: null, Rebalance: RebalanceOperation.None or RebalanceOperation.DryRun } => RequiredPermission.OnCluster(Describe),
                 _ => RequiredPermission.OnCluster(Alter),
             })

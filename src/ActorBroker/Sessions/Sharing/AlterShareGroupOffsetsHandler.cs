@@ -37,7 +37,7 @@ internal sealed class AlterShareGroupOffsetsHandler() : RequestHandler<AlterShar
             }
         }
 
-        new GroupOperation<GroupAnswered>(request, _ => response, Refusal)
+        new GroupOperation<GroupResponded>(request, _ => response, Refusal)
             .Send(new AlterShareOffsets(request.SubRequestId(0), body.GroupId, [.. offsets.Select(each => (each.Key, each.Value))]));
     }
 

@@ -49,7 +49,7 @@ internal sealed class ShareHeartbeatOperation(
                 _lookedUp++;
                 break;
             default:
-                _error = (reply as GroupAnswered)?.Error ?? (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable;
+                _error = (reply as GroupResponded)?.Error ?? (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable;
                 if (_error.IsClientError())
                 {
                     Request.LogRejection($"group {beat.GroupId}: {_error}");

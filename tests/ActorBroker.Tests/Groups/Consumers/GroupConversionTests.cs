@@ -52,7 +52,7 @@ public sealed class GroupConversionTests
 
         ClassicMembers.Heartbeat(group, HeartbeatOf(_behind), ActorRefs.Nobody, _classic.Now);
 
-        Assert.Equal(GroupError.RebalanceInProgress, Assert.IsType<GroupAnswered>(Assert.Single(group.Outbox).Reply).Error);
+        Assert.Equal(GroupError.RebalanceInProgress, Assert.IsType<GroupResponded>(Assert.Single(group.Outbox).Reply).Error);
     }
 
     private static GroupHeartbeat HeartbeatOf(SimulatedConsumer member) => new(default, "g", member.Epoch, member.Id, null);

@@ -37,7 +37,7 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
         }
 
         if (_mustJoin
-            || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupAnswered { Error: GroupError.None } response)
+            || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupResponded { Error: GroupError.None } response)
         {
             Join(send, image, now);
         }

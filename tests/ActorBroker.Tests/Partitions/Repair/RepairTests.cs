@@ -270,9 +270,9 @@ public class RepairTests
         await using var trio = await StartAsync();
         Flip(trio, 1, Values[0]);
 
-        Assert.Null(await trio.OffsetAsync(OffsetQuestion.AtTimestamp));
+        Assert.Null(await trio.OffsetAsync(OffsetQuery.AtTimestamp));
 
-        await trio.ReachesAsync(OffsetQuestion.AtTimestamp, 0);
+        await trio.ReachesAsync(OffsetQuery.AtTimestamp, 0);
         Assert.Equal(1, trio.EpochOf(1));
     }
 
@@ -362,7 +362,7 @@ public class RepairTests
         trio.Configure("remote.log.upload.interval.ms", "100");
         trio.Configure("remote.storage.enable", "true");
 
-        await trio.ReachesAsync(OffsetQuestion.LastTiered, Values.Length - 1);
+        await trio.ReachesAsync(OffsetQuery.LastTiered, Values.Length - 1);
         var uploaded = trio.Bucket.Objects[trio.Names()[^1]];    // the newest object; the failed upload may have left an older one
         Assert.True(uploaded.AsSpan().EndsWith(Contents(SegmentOf(trio, 2, Values[0]))));
     }
@@ -372,7 +372,7 @@ public class RepairTests
     {
         await using var trio = await StartTieredAsync(3);
         await trio.StoreAsync(1, "second object");
-        await trio.ReachesAsync(OffsetQuestion.LastTiered, Values.Length);
+        await trio.ReachesAsync(OffsetQuery.LastTiered, Values.Length);
         string[] names = [trio.Names()[0], trio.Names()[^1], trio.Names("manifests")[^1]];
         var before = names.Select(name => trio.Bucket.Objects[name].ToArray()).ToArray();
         await trio.Bucket.PutAsync(names[0], new MemoryStream([.. before[0][..^1], (byte)~before[0][^1]]), default);
@@ -404,7 +404,7 @@ public class RepairTests
     private static async Task<ReplicaTrio> StartTieredAsync(int replicas)
     {
         var trio = await FillAsync(await TieredTrio.StartAsync(replicas, "local.retention.bytes=-2"), [.. Enumerable.Range(1, replicas)]);
-        await trio.ReachesAsync(OffsetQuestion.LastTiered, Values.Length - 1);
+        await trio.ReachesAsync(OffsetQuery.LastTiered, Values.Length - 1);
         return trio;
     }
 

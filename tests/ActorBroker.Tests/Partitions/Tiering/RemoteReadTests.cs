@@ -2,7 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Objects;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Support;
-using static ActorBroker.Partitions.OffsetQuestion;
+using static ActorBroker.Partitions.OffsetQuery;
 using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
 
 namespace ActorBroker.Tests.Partitions.Tiering;

@@ -3,7 +3,7 @@ using ActorBroker.Partitions;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Tests.Support;
 using ActorBroker.Versions;
-using static ActorBroker.Partitions.OffsetQuestion;
+using static ActorBroker.Partitions.OffsetQuery;
 using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
 
 namespace ActorBroker.Tests.Partitions.Tiering;

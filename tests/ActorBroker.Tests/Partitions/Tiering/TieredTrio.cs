@@ -40,15 +40,15 @@ internal static class TieredTrio
     public static Fetch From(long offset) => new(default, new Offset(offset), 1 << 20, 0, LeaderEpoch.None);
 
     /// <returns>Null if the request is refused.</returns>
-    public static async Task<long?> OffsetAsync(this ReplicaTrio trio, OffsetQuestion request, long timestamp = 0, int node = 1) =>
+    public static async Task<long?> OffsetAsync(this ReplicaTrio trio, OffsetQuery request, long timestamp = 0, int node = 1) =>
         (await trio.AskAsync(node, new FindOffset(default, request, timestamp, LeaderEpoch.None)) as OffsetFound)?.Offset.Value;
 
-    public static Task ReachesAsync(this ReplicaTrio trio, OffsetQuestion request, long offset, int node = 1) =>
+    public static Task ReachesAsync(this ReplicaTrio trio, OffsetQuery request, long offset, int node = 1) =>
         Eventually.GetAsync(() => trio.OffsetAsync(request, node: node), found => found == offset, what: $"{request} {offset}");
 
     /// <summary>Waits until the leader has no local records.</summary>
     public static async Task OffloadedAsync(this ReplicaTrio trio, int node = 1) =>
-        await trio.ReachesAsync(OffsetQuestion.EarliestLocal, (await trio.OffsetAsync(OffsetQuestion.Latest, node: node))!.Value, node);
+        await trio.ReachesAsync(OffsetQuery.EarliestLocal, (await trio.OffsetAsync(OffsetQuery.Latest, node: node))!.Value, node);
 
     /// <summary>Makes one remote segment of each batch.</summary>
     public static async Task OffloadAsync(this ReplicaTrio trio, params byte[][] batches)

@@ -67,7 +67,7 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
         }
 
         // An extension field that requests the node's metrics.
-        if (body.IncludeFigures)
+        if (body.IncludeMetrics)
         {
             new NodeMetricsOperation(request, response).Start();
             return;

@@ -10,21 +10,21 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
-/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeFigures</c> is set. It reads the metrics
+/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeMetrics</c> is set. It reads the metrics
 /// that the partitions have published and sends them no message, so idle partitions are not activated. Topics that the client may not
 /// describe are omitted.</summary>
-/// <remarks>In the response, <c>Figures</c> are the metrics, <c>Positions</c> are committed offsets, <c>Waiting</c> counts delayed records
+/// <remarks>In the response, <c>Positions</c> are committed offsets, <c>Waiting</c> counts delayed records
 /// that are not due yet, and <c>IsFenced</c> marks a failed replica.</remarks>
 internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClusterResponse response) : ScatterGatherOperation(request)
 {
-    private readonly FiguresData _metrics = new() { DiskBytes = -1, DiskFreeBytes = -1 };
+    private readonly MetricsData _metrics = new() { DiskBytes = -1, DiskFreeBytes = -1 };
 
     protected override IResponse Response => response;
 
     public void Start()
     {
         var node = Request.Node;
-        response.Figures = _metrics;
+        response.Metrics = _metrics;
         (_metrics.Connections, _metrics.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
         var missingStore = node.Storage.Bucket.IsShared
             ? null

@@ -29,7 +29,7 @@ internal sealed class DeleteGroupsHandler() : RequestHandler<DeleteGroupsRequest
 
         protected override void ApplyReply(int subRequest, IReply reply) => _response.Results[subRequest].ErrorCode = (short)(reply switch
         {
-            GroupAnswered responded => responded.Error,
+            GroupResponded responded => responded.Error,
             GroupRefused refused => refused.Error,
             _ => GroupError.CoordinatorNotAvailable,
         }).ToErrorCode();

@@ -39,7 +39,7 @@ internal sealed class GroupOperation<TReply>(PendingRequest request, Func<TReply
         LogIfInvalid(reply switch
         {
             GroupRefused refused => refused.Error,
-            GroupAnswered responded => responded.Error,
+            GroupResponded responded => responded.Error,
             JoinedGroup joined => joined.Error,
             SyncedGroup synced => synced.Error,
             OffsetsCommitted committed => committed.Outcomes.FirstOrDefault(GroupErrors.IsClientError),

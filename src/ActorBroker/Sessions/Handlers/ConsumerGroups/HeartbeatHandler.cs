@@ -8,7 +8,7 @@ namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiKey.Heartbeat)
 {
     protected override void Handle(PendingRequest request, HeartbeatRequest body) =>
-        new GroupOperation<GroupAnswered>(request, responded => Respond(responded.Error), Respond)
+        new GroupOperation<GroupResponded>(request, responded => Respond(responded.Error), Respond)
             .Send(
                 new GroupHeartbeat(
                     request.SubRequestId(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId)

@@ -29,15 +29,15 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
         }
     }
 
-    private static OffsetQuestion? LookupFor(long timestamp) => timestamp switch
+    private static OffsetQuery? LookupFor(long timestamp) => timestamp switch
     {
-        >= 0 => OffsetQuestion.AtTimestamp,
-        Latest => OffsetQuestion.Latest,
-        Earliest => OffsetQuestion.Earliest,
-        MaxTimestamp => OffsetQuestion.MaxTimestamp,
-        EarliestLocal => OffsetQuestion.EarliestLocal,
-        LastTiered => OffsetQuestion.LastTiered,
-        EarliestPendingUpload => OffsetQuestion.EarliestPendingUpload,
+        >= 0 => OffsetQuery.AtTimestamp,
+        Latest => OffsetQuery.Latest,
+        Earliest => OffsetQuery.Earliest,
+        MaxTimestamp => OffsetQuery.MaxTimestamp,
+        EarliestLocal => OffsetQuery.EarliestLocal,
+        LastTiered => OffsetQuery.LastTiered,
+        EarliestPendingUpload => OffsetQuery.EarliestPendingUpload,
         _ => null,
     };
 

@@ -21,7 +21,7 @@ internal sealed class AddOffsetsToTxnHandler() : RequestHandler<AddOffsetsToTxnR
         }
 
         var partition = new TopicPartition(topic.Name, CoordinatorsActor.PartitionFor(body.GroupId, topic.Partitions.Length));
-        new TransactionOperation<TransactionAnswered>(
+        new TransactionOperation<TransactionResponded>(
             request,
             _ => new AddToTransaction(request.SubRequestId(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, [partition]),
             _ => Respond(ErrorCode.None),

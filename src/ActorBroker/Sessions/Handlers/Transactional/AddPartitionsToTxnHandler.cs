@@ -26,7 +26,7 @@ internal sealed class AddPartitionsToTxnHandler() : RequestHandler<AddPartitions
             return;
         }
 
-        new TransactionOperation<TransactionAnswered>(
+        new TransactionOperation<TransactionResponded>(
             request,
             _ => new AddToTransaction(
                 request.SubRequestId(0), body.V3AndBelowTransactionalId, body.V3AndBelowProducerId, body.V3AndBelowProducerEpoch,

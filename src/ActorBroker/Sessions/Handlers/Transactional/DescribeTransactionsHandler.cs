@@ -34,7 +34,7 @@ internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTra
             {
                 var error = reply switch
                 {
-                    TransactionAnswered responded => responded.Error,
+                    TransactionResponded responded => responded.Error,
                     TransactionDescribed refused => refused.Error,
                     _ => TransactionError.CoordinatorNotAvailable,
                 };

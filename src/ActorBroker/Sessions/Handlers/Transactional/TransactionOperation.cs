@@ -33,7 +33,7 @@ internal sealed class TransactionOperation<TReply>(
             case ProducerBegun { Error: not TransactionError.None and var error }:
                 Refuse(error);
                 break;
-            case TransactionAnswered { Error: not TransactionError.None and var error }:
+            case TransactionResponded { Error: not TransactionError.None and var error }:
                 Refuse(error);
                 break;
             case TReply expected:

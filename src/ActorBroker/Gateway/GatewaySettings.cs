@@ -2,16 +2,15 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The Akka gateway's settings, broker.gateway.*. reference.conf documents them and has the defaults. "Door" is the gateway's name
-/// in the public API.</summary>
+/// <summary>The Akka gateway's settings, broker.gateway.*. reference.conf documents them and has the defaults.</summary>
 /// <param name="User">The user whose permissions apply to all gateway clients.</param>
-internal sealed record DoorSettings(
+internal sealed record GatewaySettings(
     bool IsEnabled, string User, int RequestsMax, int ReadBytesMax, TimeSpan ReadWaitMax, TimeSpan RequestTimeout)
 {
-    public static DoorSettings Read(SettingsReader at)
+    public static GatewaySettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
-        return new DoorSettings(
+        return new GatewaySettings(
             IsEnabled: at.Flag("enabled"),
             User: at.Text("user"),
             RequestsMax: at.Count("requests-max", 1, 1_000_000),

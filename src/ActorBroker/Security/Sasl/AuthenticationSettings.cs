@@ -5,7 +5,7 @@ namespace ActorBroker.Security.Sasl;
 /// <summary>SASL authentication settings.</summary>
 /// <param name="Administrators">Users defined in the node's settings, who can authenticate before the cluster has any users.</param>
 /// <param name="Tokens">Null if OAuth tokens are not accepted.</param>
-internal sealed record LoginSettings(ImmutableDictionary<string, ScramCredential> Administrators, TokenSettings? Tokens)
+internal sealed record AuthenticationSettings(ImmutableDictionary<string, ScramCredential> Administrators, TokenSettings? Tokens)
 {
-    public static readonly LoginSettings None = new(ImmutableDictionary<string, ScramCredential>.Empty, null);
+    public static readonly AuthenticationSettings None = new(ImmutableDictionary<string, ScramCredential>.Empty, null);
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Messages.Door;
 /// <summary>Serializes the messages of the Akka gateway (<see cref="IGatewayMessage"/>). A manifest is a character for the type and a digit
 /// for the version. Later releases may append fields, which earlier ones ignore; any other change needs a new version.</summary>
 /// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
-internal sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class GatewaySerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Part of the protocol: it never changes.</summary>
     public override int Identifier => 4712;
@@ -143,10 +143,10 @@ internal sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWit
         };
     }
 
-    private static DoorRecord ReadRecord(GatewayReader from) =>
+    private static GatewayRecord ReadRecord(GatewayReader from) =>
         new(from.Int64(), from.Int64(), from.Bytes(), from.Bytes(), from.List(ReadHeader));
 
-    private static DoorHeader ReadHeader(GatewayReader from) => new(from.Text(), from.Bytes());
+    private static GatewayHeader ReadHeader(GatewayReader from) => new(from.Text(), from.Bytes());
 }
 
 /// <summary>Field encodings that several messages share.</summary>
@@ -159,7 +159,7 @@ internal static class GatewayWriter
         to.WriteBytes(value);
     }
 
-    public static void Write(this BinaryWriter to, IReadOnlyList<DoorHeader> headers)
+    public static void Write(this BinaryWriter to, IReadOnlyList<GatewayHeader> headers)
     {
         to.Write(headers.Count);
         foreach (var header in headers)

@@ -5,14 +5,14 @@ namespace ActorBroker.Security.Access;
 
 /// <summary>A cluster's ACLs and their evaluation. Anything that is not allowed is denied.</summary>
 /// <remarks>Immutable; any thread.</remarks>
-internal sealed class AccessBook
+internal sealed class AclTable
 {
-    public static readonly AccessBook Empty = new([]);
+    public static readonly AclTable Empty = new([]);
 
     private readonly ILookup<(ResourceKind, string), AccessRule> _named;
     private readonly ILookup<ResourceKind, AccessRule> _prefixed;
 
-    public AccessBook(ImmutableHashSet<AccessRule> rules)
+    public AclTable(ImmutableHashSet<AccessRule> rules)
     {
         ArgumentNullException.ThrowIfNull(rules);
         Rules = rules;
@@ -22,7 +22,7 @@ internal sealed class AccessBook
 
     public ImmutableHashSet<AccessRule> Rules { get; }
 
-    public AccessBook With(IEnumerable<AccessRule> added, IEnumerable<AccessRule> removed) => new(Rules.Except(removed).Union(added));
+    public AclTable With(IEnumerable<AccessRule> added, IEnumerable<AccessRule> removed) => new(Rules.Except(removed).Union(added));
 
     /// <summary>Whether a principal may perform an operation on a resource.</summary>
     /// <param name="host">The client's address.</param>

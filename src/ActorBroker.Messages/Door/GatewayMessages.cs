@@ -32,14 +32,14 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
     /// <summary>Milliseconds since 1970, UTC; null uses the time at which the node receives the record.</summary>
     public long? TimestampMs { get; init; }
 
-    public IReadOnlyList<DoorHeader> Headers { get; init; } = [];
+    public IReadOnlyList<GatewayHeader> Headers { get; init; } = [];
 
     private static ReadOnlyMemory<byte>? Bytes(string? text) =>
         text is null ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(Encoding.UTF8.GetBytes(text));
 }
 
 /// <summary>A record's header.</summary>
-public sealed record DoorHeader(string Name, ReadOnlyMemory<byte>? Value);
+public sealed record GatewayHeader(string Name, ReadOnlyMemory<byte>? Value);
 
 /// <summary>Reply: the record is in the log, with the durability configured for the topic.</summary>
 public sealed record Produced(string Topic, int Partition, long Offset, long Correlation) : IGatewayMessage;
@@ -74,13 +74,13 @@ public sealed record Read(string Topic, int Partition, long Offset, int BytesMax
 /// <summary>Reply: the records from the requested offset; may be empty.</summary>
 /// <param name="Next">The next offset to read.</param>
 /// <param name="End">The offset of the next record to be written.</param>
-public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation)
+public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<GatewayRecord> Items, long Correlation)
     : IGatewayMessage;
 
 /// <summary>A record that was read.</summary>
 /// <param name="TimestampMs">Milliseconds since 1970, UTC.</param>
-public sealed record DoorRecord(
-    long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<DoorHeader> Headers)
+public sealed record GatewayRecord(
+    long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<GatewayHeader> Headers)
 {
     /// <summary>The key as UTF-8.</summary>
     public string? KeyText => Text(Key);
