@@ -6,7 +6,9 @@ namespace ActorBroker.Cluster;
 /// <summary>The entity that a quota applies to (KIP-546).</summary>
 /// <param name="Type"><see cref="User"/>, <see cref="ClientId"/> or <see cref="Ip"/>.</param>
 /// <param name="Name">The user name, client id or IP address; null for the default entity of the type.</param>
-internal sealed record QuotaEntity(string Type, string? Name)
+internal sealed record QuotaEntity(
+    [property: JsonPropertyName("Type")] string Type,
+    [property: JsonPropertyName("Name")] string? Name)
 {
     public const string User = "user";
     public const string ClientId = "client-id";

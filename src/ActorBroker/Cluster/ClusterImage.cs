@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
@@ -238,8 +239,12 @@ internal sealed record NodeImage(
 /// <param name="Configs">The overridden settings; the others use the defaults.</param>
 /// <param name="FirstEpoch">The initial leader epoch of its partitions.</param>
 internal sealed record TopicImage(
-    Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs,
-    int FirstEpoch = 1)
+    [property: JsonPropertyName("Id")] Guid Id,
+    [property: JsonPropertyName("Name")] string Name,
+    [property: JsonPropertyName("IsInternal")] bool IsInternal,
+    [property: JsonPropertyName("Partitions")] ImmutableArray<PartitionImage> Partitions,
+    [property: JsonPropertyName("Configs")] ImmutableDictionary<string, string> Configs,
+    [property: JsonPropertyName("FirstEpoch")] int FirstEpoch = 1)
 {
     /// <summary>Null unless the topic is hidden. Its <see cref="Name"/> is then a <see cref="TrashNames.HiddenNameOf"/>.</summary>
     internal TopicDeletion? Deletion { get; init; }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Cluster;
 
 /// <summary>The rates that an operator can throttle on a running node.</summary>
@@ -14,7 +16,10 @@ internal enum ThrottledRate
 }
 
 /// <summary>Reassignment rate limits in bytes per second; null: the node's settings apply.</summary>
-internal sealed record NodeThrottle(long? Leader = null, long? Follower = null, long? Folders = null)
+internal sealed record NodeThrottle(
+    [property: JsonPropertyName("Leader")] long? Leader = null,
+    [property: JsonPropertyName("Follower")] long? Follower = null,
+    [property: JsonPropertyName("Folders")] long? Folders = null)
 {
     public static readonly NodeThrottle None = new();
 
@@ -38,4 +43,6 @@ internal sealed record NodeThrottle(long? Leader = null, long? Follower = null, 
 }
 
 /// <summary>Sets one rate limit; null removes it.</summary>
-internal sealed record RateChange(ThrottledRate Rate, long? BytesPerSecond);
+internal sealed record RateChange(
+    [property: JsonPropertyName("Rate")] ThrottledRate Rate,
+    [property: JsonPropertyName("BytesPerSecond")] long? BytesPerSecond);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -42,10 +43,16 @@ internal enum PlacementKind
 /// <param name="OutOfSync">The replicas outside the ISR; null if none (see <see cref="ClusterImage.IsInSync"/>). If it includes the leader,
 /// see <see cref="IsLeaderless"/>.</param>
 internal sealed record PartitionImage(
-    int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null,
-    NodeId[]? OutOfSync = null)
+    [property: JsonPropertyName("Number")] int Number,
+    [property: JsonPropertyName("Replicas")] ImmutableArray<NodeId> Replicas,
+    [property: JsonPropertyName("Leader")] NodeId Leader,
+    [property: JsonPropertyName("Epoch")] LeaderEpoch Epoch,
+    [property: JsonPropertyName("Move")] PartitionMove? Move = null,
+    [property: JsonPropertyName("Placed")] NodeId[]? Placed = null,
+    [property: JsonPropertyName("OutOfSync")] NodeId[]? OutOfSync = null)
 {
     /// <summary>Its replica set has changed since creation. Reordering does not count.</summary>
+    [JsonPropertyName("HasMoved")]
     public bool HasMoved { get; init; }
 
     /// <summary>The replicas before it was placed by load; null if it was not. The count-based balancers count it there and do not move it,

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cluster;
@@ -24,7 +25,10 @@ internal enum MoveKind
 /// cannot end it.</param>
 /// <param name="From">The node that loses its replica; <see cref="NodeId.None"/> if a replica is only added.</param>
 /// <param name="To">The node that gains a replica; <see cref="NodeId.None"/> if a replica is only removed.</param>
-internal sealed record PartitionMove(long Number, NodeId From, NodeId To)
+internal sealed record PartitionMove(
+    [property: JsonPropertyName("Number")] long Number,
+    [property: JsonPropertyName("From")] NodeId From,
+    [property: JsonPropertyName("To")] NodeId To)
 {
     /// <inheritdoc cref="MoveKind.Cleanup"/>
     public bool IsWithdrawal => Number < 0;

@@ -10,9 +10,15 @@ namespace ActorBroker.Replication;
 /// needed.</param>
 /// <param name="Power">Null if the replica has had no power loss.</param>
 internal sealed record ReplicaState(
-    [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint,
-    StoredMembership[] Memberships,
-    [property: JsonPropertyName("StartingOver")] StoredStartOver? PendingReset, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
+    [property: JsonPropertyName("ClusterId")] Guid GroupId,
+    [property: JsonPropertyName("Incarnation")] int Incarnation,
+    [property: JsonPropertyName("Epoch")] int Epoch,
+    [property: JsonPropertyName("Vote")] StoredReplica? Vote,
+    [property: JsonPropertyName("CommitHint")] long CommitHint,
+    [property: JsonPropertyName("Memberships")] StoredMembership[] Memberships,
+    [property: JsonPropertyName("StartingOver")] StoredStartOver? PendingReset,
+    [property: JsonPropertyName("Boot")] string? Boot = null,
+    [property: JsonPropertyName("Power")] StoredPowerLoss? Power = null) : IWholeState
 {
     [JsonPropertyName("Controls")]
     [JsonInclude]
@@ -63,7 +69,9 @@ internal sealed record ReplicaState(
 }
 
 /// <summary>A <see cref="ReplicaId"/> on disk.</summary>
-internal sealed record StoredReplica(int Node, int Incarnation)
+internal sealed record StoredReplica(
+    [property: JsonPropertyName("Node")] int Node,
+    [property: JsonPropertyName("Incarnation")] int Incarnation)
 {
     public static StoredReplica Of(ReplicaId replica) => new(replica.Node, replica.Incarnation);
 
@@ -71,7 +79,11 @@ internal sealed record StoredReplica(int Node, int Incarnation)
 }
 
 /// <summary>A <see cref="MembershipAt"/> on disk.</summary>
-internal sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Voters, StoredReplica[] Learners)
+internal sealed record StoredMembership(
+    [property: JsonPropertyName("Offset")] long Offset,
+    [property: JsonPropertyName("Epoch")] int Epoch,
+    [property: JsonPropertyName("Voters")] StoredReplica[] Voters,
+    [property: JsonPropertyName("Learners")] StoredReplica[] Learners)
 {
     public static StoredMembership Of(MembershipAt at) => new(
         at.Offset, at.Epoch, [.. at.Membership.Voters.Select(StoredReplica.Of)], [.. at.Membership.Learners.Select(StoredReplica.Of)]);
@@ -81,7 +93,9 @@ internal sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] 
 }
 
 /// <summary>A <see cref="StartOverPoint"/> on disk.</summary>
-internal sealed record StoredStartOver(long StartOffset, StoredMembership Membership)
+internal sealed record StoredStartOver(
+    [property: JsonPropertyName("StartOffset")] long StartOffset,
+    [property: JsonPropertyName("Membership")] StoredMembership Membership)
 {
     [JsonPropertyName("ControlsBefore")]
     [JsonInclude]
@@ -95,7 +109,10 @@ internal sealed record StoredStartOver(long StartOffset, StoredMembership Member
 }
 
 /// <summary>A <see cref="PowerLoss"/> on disk.</summary>
-internal sealed record StoredPowerLoss(int Cuts, bool MayLackTail, int Epoch)
+internal sealed record StoredPowerLoss(
+    [property: JsonPropertyName("Cuts")] int Cuts,
+    [property: JsonPropertyName("MayLackTail")] bool MayLackTail,
+    [property: JsonPropertyName("Epoch")] int Epoch)
 {
     public static StoredPowerLoss Of(PowerLoss power) => new(power.Cuts, power.MayLackTail, power.Epoch);
 

@@ -4,7 +4,9 @@ namespace ActorBroker.Replication;
 
 /// <summary>The hard state of a single replica: its current term and vote. Durable before the replica acts on it (Raft §5).</summary>
 /// <param name="Term">The leader epoch of batches appended in it.</param>
-internal sealed record TermStarted(int Term, int VotedFor) : IWholeState
+internal sealed record TermStarted(
+    [property: JsonPropertyName("Term")] int Term,
+    [property: JsonPropertyName("VotedFor")] int VotedFor) : IWholeState
 {
     /// <summary>The machine's boot ID when the log was opened for this term; null if it is unknown.</summary>
     [JsonPropertyName("Boot")]

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace ActorBroker.Topics;
 
@@ -19,7 +20,10 @@ internal enum SettingOperation : sbyte
 
 /// <summary>A change of one setting of a topic.</summary>
 /// <param name="Value">Lists are comma-separated. Null only for <see cref="SettingOperation.Delete"/>.</param>
-internal sealed record SettingChange(string Name, SettingOperation Operation, string? Value)
+internal sealed record SettingChange(
+    [property: JsonPropertyName("Name")] string Name,
+    [property: JsonPropertyName("Operation")] SettingOperation Operation,
+    [property: JsonPropertyName("Value")] string? Value)
 {
     /// <summary>Applies changes in order to a topic's overrides. Check the result with <see cref="TopicSettings.Validate"/>.</summary>
     /// <param name="defaults">Supplies the initial value of a list that has no override.</param>

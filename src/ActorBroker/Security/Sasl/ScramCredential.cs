@@ -1,11 +1,17 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Security.Sasl;
 
 /// <summary>A stored password verifier. It cannot itself be used to authenticate (RFC 5802, RFC 7677).</summary>
-internal sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, byte[] Salt, byte[] StoredKey, byte[] ServerKey)
+internal sealed record ScramCredential(
+    [property: JsonPropertyName("Mechanism")] ScramMechanism Mechanism,
+    [property: JsonPropertyName("Iterations")] int Iterations,
+    [property: JsonPropertyName("Salt")] byte[] Salt,
+    [property: JsonPropertyName("StoredKey")] byte[] StoredKey,
+    [property: JsonPropertyName("ServerKey")] byte[] ServerKey)
 {
     /// <summary>Above this, one authentication would take a tenth of a second of CPU time.</summary>
     public const int IterationsMax = 100_000;
