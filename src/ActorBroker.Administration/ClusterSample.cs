@@ -130,7 +130,8 @@ internal sealed record ClusterSample(
                 chunk.Select(group => admin.GroupOffsetsAsync(group.GroupId, timeout: TimeoutOf(admin), ct: ct).OrNullAsync()));
             foreach (var (group, offsets) in chunk.Zip(found))
             {
-                positions.AddRange(offsets?.Select(each => new CommittedOffsetMetrics(group.GroupId, each.Key, each.Value.Offset.Value)) ?? []);
+                positions.AddRange(
+                    offsets?.Select(each => new CommittedOffsetMetrics(group.GroupId, each.Key, each.Value.Offset.Value)) ?? []);
             }
         }
 

@@ -10,7 +10,8 @@ namespace ActorBroker.Log;
 /// <param name="IndexIntervalBytes">Bytes of log between two index entries: smaller finds faster, larger takes less disk.</param>
 /// <param name="BatchBytesMax">Largest batch that a client may append; batches already in the log may be larger.</param>
 /// <param name="ProducerExpiry">An idempotent producer that wrote nothing for this long is forgotten.</param>
-internal sealed record LogSettings(int SegmentBytes, TimeSpan SegmentAge, int IndexIntervalBytes, int BatchBytesMax, TimeSpan ProducerExpiry)
+internal sealed record LogSettings(
+    int SegmentBytes, TimeSpan SegmentAge, int IndexIntervalBytes, int BatchBytesMax, TimeSpan ProducerExpiry)
 {
     /// <summary>One batch header: no smaller file could hold anything.</summary>
     public const int SegmentBytesMin = BatchView.HeaderBytes;

@@ -557,7 +557,8 @@ internal sealed class PartitionLog : IDisposable
     /// expire like transaction markers, but only below <c>DelayedRecords.Kept</c>.</summary>
     private CleaningPlan? PlanCleaning(CleaningRules rules) => Damage.Ranges.Count > 0
         ? null
-        : _compactor.Plan(DelayedRecords?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = DelayedRecords.Kept } : rules, LastStable);
+        : _compactor.Plan(
+            DelayedRecords?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = DelayedRecords.Kept } : rules, LastStable);
 
     private void BeforeControlBatch(BatchView batch)
     {

@@ -63,7 +63,7 @@ internal sealed class InternalClient(Config config, string bootstrap, string nam
 
     private ClientSetup Setup() => LocalAddress is not null && BrokerAddress.Parse(LocalAddress) is { } local
         ? new(new LocalRedirectNetwork(new ClientSetup().Network, BrokerAddress.Parse(bootstrap), local), Clock)
-        : new(clock: Clock);
+        : new(network: null, Clock);
 
     private Config Settings()
     {

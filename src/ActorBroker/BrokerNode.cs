@@ -224,8 +224,8 @@ public sealed class BrokerNode : IAsyncDisposable
         }
     }
 
-    /// <summary>All records that this node holds of a topic, ordered by partition and offset. <c>GatewayRecord</c> is the record type of the
-    /// gateway for Akka applications. Example: <c>Assert.Single(await node.ReadAsync("orders"))</c>.</summary>
+    /// <summary>All records that this node holds of a topic, ordered by partition and offset.
+    /// Example: <c>Assert.Single(await node.ReadAsync("orders"))</c>.</summary>
     /// <param name="partition">The partition to read; null reads all partitions.</param>
     /// <exception cref="ArgumentException">There is no such topic, or another node holds it.</exception>
     public Task<IReadOnlyList<GatewayRecord>> ReadAsync(string topic, int? partition = null) => _dataReader.ReadAsync(topic, partition);

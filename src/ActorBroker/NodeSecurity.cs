@@ -81,7 +81,8 @@ internal sealed class NodeSecurity
     {
 #pragma warning disable RS0030 // a secret must not be predictable
         var mechanisms = new SaslMechanisms(
-            _settings.Authentication, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes,
+            _settings.Authentication, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [],
+            RandomNumberGenerator.GetBytes,
             _ => TokenKeySource.ReadAsync(_settings.Authentication.Tokens!), clock)
         {
             Warn = Warn,

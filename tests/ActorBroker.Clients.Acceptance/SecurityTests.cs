@@ -47,7 +47,7 @@ public sealed class SecurityTests(SecuredNode secured) : IClassFixture<SecuredNo
     public async Task Each_mechanism_accepts_only_the_correct_credentials(string client)
     {
         var attempts = new AuthenticationAttempts(secured, await CreateTopicAsync());
-        (Authentication Login, string Outcome)[] all =
+        (Authentication Attempt, string Outcome)[] all =
         [
             .. new[] { "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512" }.SelectMany(mechanism => new[]
             {
@@ -61,12 +61,12 @@ public sealed class SecurityTests(SecuredNode secured) : IClassFixture<SecuredNo
             (new(secured.MutualBroker, "SSL", secured.Certificate("app", hours: 1)), "^(?!ok$)"),    // no rule fits
         ];
         // kcat has no option to pass an OAUTHBEARER token.
-        var tried = all.Where(each => (client, each.Login.Mechanism) != ("kcat", "OAUTHBEARER")).ToArray();
+        var tried = all.Where(each => (client, each.Attempt.Mechanism) != ("kcat", "OAUTHBEARER")).ToArray();
 
-        var outcomes = await attempts.RunAsync(client, [.. tried.Select(each => each.Login)]);
+        var outcomes = await attempts.RunAsync(client, [.. tried.Select(each => each.Attempt)]);
 
         Assert.All(tried, (each, i) => Assert.Matches(each.Outcome, outcomes[i]));
-        Assert.All(tried, each => Assert.DoesNotContain(each.Login.Secret, secured.Node.Output, StringComparison.Ordinal));
+        Assert.All(tried, each => Assert.DoesNotContain(each.Attempt.Secret, secured.Node.Output, StringComparison.Ordinal));
     }
 
     [SkippableFact]

@@ -102,7 +102,8 @@ public sealed class QuiescenceTests
         // Has a record that its leader never had.
         var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));
         Assert.True(
-            Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiesced);
+            Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 }))
+                .IsQuiesced);
     }
 
     [Fact]

@@ -103,7 +103,8 @@ internal sealed class GroupReader(LineageReader reader, IReadOnlyList<TopicDescr
 
     /// <summary>A node publishes no offsets of a coordinator that it has yet to load, and none to a caller that may not describe the
     /// cluster.</summary>
-    private async Task<GroupOffset[]> OffsetsAsync(GroupDescription group, IEnumerable<CommittedOffsetMetrics> published, CancellationToken ct)
+    private async Task<GroupOffset[]> OffsetsAsync(
+        GroupDescription group, IEnumerable<CommittedOffsetMetrics> published, CancellationToken ct)
     {
         if (published.Any())
         {

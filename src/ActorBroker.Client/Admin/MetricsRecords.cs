@@ -57,7 +57,8 @@ internal sealed record TopicMetrics(
 /// <param name="HighWatermark">The high watermark as this replica knows it; −1 if unknown.</param>
 /// <param name="Bytes">The size of its segments.</param>
 /// <param name="Waiting">Delayed and retry records that are not due yet.</param>
-internal readonly record struct ReplicaMetrics(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
+internal readonly record struct ReplicaMetrics(
+    int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
 {
     /// <summary>The partition's size in the object store. Valid on its leader.</summary>
     public long RemoteBytes { get; init; }

@@ -3,8 +3,6 @@ using Akka.Actor;
 namespace ActorBroker.Client.Wire;
 
 /// <summary>Client dependencies supplied through the actor system's setup.</summary>
-/// <param name="network">The transport to brokers; null uses TCP.</param>
-/// <param name="clock">The clock for record timestamps and timeouts; null uses the system clock.</param>
 public sealed class ClientSetup : Akka.Actor.Setup.Setup
 {
     public ClientSetup()

@@ -4,6 +4,7 @@ using ActorBroker.Client.Connectors;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Pattern;
+using Backoff = Akka.Pattern.Backoff;
 
 namespace ActorBroker.Connect.Running;
 

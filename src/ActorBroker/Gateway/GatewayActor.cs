@@ -19,8 +19,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerGateway"/>. A request for a
-/// partition led elsewhere is forwarded once, to the leader's gateway.</summary>
+/// <summary>The Akka gateway: produces and reads records for remote actors, with the messages of <see cref="BrokerGateway"/>. A request for
+/// a partition led elsewhere is forwarded once, to the leader's gateway.</summary>
 internal sealed class GatewayActor : ReceiveActor, IWithTimers
 {
     /// <summary>The client ID of senders in the node's own actor system. A remote sender is listed under the name of its system.</summary>

@@ -131,7 +131,8 @@ internal static class RaftCoding
             },
             { AppendResponse: { } m } when Enum.IsDefined((AppendOutcome)m.Outcome) =>
                 new AppendResponse(
-                    from, to, epoch, (AppendOutcome)m.Outcome, m.RequestOffset, m.EndOffset, m.HintEpoch, m.SentAt, m.PowerCuts, m.IsQuiesced),
+                    from, to, epoch, (AppendOutcome)m.Outcome, m.RequestOffset, m.EndOffset, m.HintEpoch, m.SentAt, m.PowerCuts,
+                    m.IsQuiesced),
             { TimeoutNow: { } m } => new TimeoutNow(from, to, epoch, m.Commit),
             _ => throw new SerializationException("A Raft message is of a kind that this version of the broker does not know."),
         };

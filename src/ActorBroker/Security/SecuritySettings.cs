@@ -11,7 +11,8 @@ namespace ActorBroker.Security;
 /// <param name="Tls">Null: the node has no certificate.</param>
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
 internal sealed record SecuritySettings(
-    TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, AuthenticationSettings Authentication, bool IsAudited, string? AuditTopic)
+    TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, AuthenticationSettings Authentication, bool IsAudited,
+    string? AuditTopic)
 {
     /// <summary>Maps the name that <see cref="CertificateUser"/> selects to a user name.</summary>
     public NameRules CertificateRules { get; init; } = NameRules.Default;

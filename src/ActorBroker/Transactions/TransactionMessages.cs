@@ -42,7 +42,8 @@ internal sealed record TransactionResponded(RequestId Id, TransactionError Error
 /// <param name="BumpsEpoch">Bumps the producer epoch (transaction protocol version 2).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
 internal sealed record FinishTransaction(
-    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool BumpsEpoch, long FreshProducerId = -1)
+    RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool BumpsEpoch,
+    long FreshProducerId = -1)
         : ITransactionCommand;
 
 /// <summary>Command: describe a transactional ID. Answered by <see cref="TransactionDescribed"/>.</summary>

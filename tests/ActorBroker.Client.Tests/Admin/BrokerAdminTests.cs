@@ -454,7 +454,8 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task Unsupported_API_fails_at_once()
     {
         _brokers.Missing.Add(ApiKey.ListPartitionReassignments);
-        Assert.Equal(SessionError.UnsupportedVersion, (await Assert.ThrowsAsync<BrokerException>(() => _admin.ListReassignmentsAsync())).Error);
+        Assert.Equal(
+            SessionError.UnsupportedVersion, (await Assert.ThrowsAsync<BrokerException>(() => _admin.ListReassignmentsAsync())).Error);
     }
 
     private AdminOptions Options() => new("n:1")

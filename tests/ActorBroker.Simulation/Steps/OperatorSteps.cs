@@ -67,7 +67,8 @@ internal sealed class OperatorSteps(ScriptContext run)
             run.SkipIf(run.Cluster.Running.Sum(node => node.PurgeAlarms()) == 0, step, "nothing is set aside");
             return Task.CompletedTask;
         });
-        Add("reassign TOPIC NODES", step => Admin.ReassignPartitionsAsync([new(step[0], 0)], [.. run.NodesOf(step, 1).Select(it => it.Id)]));
+        Add("reassign TOPIC NODES",
+            step => Admin.ReassignPartitionsAsync([new(step[0], 0)], [.. run.NodesOf(step, 1).Select(it => it.Id)]));
         verbs.Add("accept-loss TOPIC", async step =>
         {
             await ScrubAllAsync();

@@ -130,7 +130,7 @@ public sealed class ConventionsCanFailTests
     [InlineData("ActorBroker.Cli", "<ProjectReference Include=\"../ActorBroker/ActorBroker.csproj\" />")]
     [InlineData("ActorBroker.Log", "<PackageReference Include=\"Something\" />")]
     [InlineData("ActorBroker.Kafka", "<PackageReference Include=\"Snappier\" />")]
-    [InlineData("ActorBroker.Log", "<InternalsVisibleTo Include=\"ActorBroker.Log.Tests;ActorBroker.Cli\" />")]
+    [InlineData("ActorBroker.Streams", "<InternalsVisibleTo Include=\"ActorBroker.Log.Tests;ActorBroker.Cli\" />")]
     [InlineData("ActorBroker.Node", "<Compile Include=\"../ActorBroker.Cli/CliException.cs\" />")]
     public void An_item_that_crosses_a_boundary_is_found(string project, string item)
     {
