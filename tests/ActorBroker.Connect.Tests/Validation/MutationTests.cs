@@ -87,18 +87,20 @@ public sealed class MutationTests
     public void Json_Schema_agrees_with_JsonSchema_Net(string draft)
     {
         var (random, valid, isModern) = (new Random(66), 0, draft.Contains("2020", StringComparison.Ordinal));
+        var dialect = isModern ? Json.Schema.Dialect.Draft202012 : Json.Schema.Dialect.Draft07;
         for (var round = 0; round < Rounds / 20; round++)
         {
             var tree = RandomSchema(random, 3, isModern, mayRefer: true);
             tree["$schema"] = draft;
             tree["definitions"] = new JsonObject { ["part"] = RandomSchema(random, 1, isModern, mayRefer: false) };
             var text = tree.ToJsonString();
-            var (ours, oracle) = (new OneSchema("JSON", text), Json.Schema.JsonSchema.FromText(text));
+            var (ours, oracle) = (new OneSchema("JSON", text), Json.Schema.JsonSchema.FromText(text, new() { Dialect = dialect }));
             for (var i = 0; i < 20; i++)
             {
                 var json = RandomValue(random, 2)?.ToJsonString() ?? "null";
                 var problem = ours.Check(json);
-                Assert.True(oracle.Evaluate(JsonNode.Parse(json)).IsValid == problem is null, $"{text} with {json}: {problem ?? "valid"}");
+                var isValid = oracle.Evaluate(System.Text.Json.JsonElement.Parse(json)).IsValid;
+                Assert.True(isValid == problem is null, $"{text} with {json}: {problem ?? "valid"}");
                 valid += problem is null ? 1 : 0;
             }
         }
@@ -176,6 +178,8 @@ public sealed class MutationTests
             schema[keyword.Name] = keyword.Value;
         }
 
+        // Draft 7 ignores all siblings of $ref, but JsonSchema.Net 8 only those that follow it.
+        if (schema.Remove("$ref")) schema.Insert(0, "$ref", "#/definitions/part");
         return schema;
 
         string Pick(params string[] choices) => choices[random.Next(choices.Length)];
