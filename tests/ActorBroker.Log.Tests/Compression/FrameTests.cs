@@ -94,10 +94,14 @@ public sealed class FrameTests
         var header = member.Bytes[..10].ToArray();
         var rest = member.Bytes[10..].ToArray();
         header[3] = 0x1f;
-        byte[] fields = [2, 0, 0, 7, .. "name\0"u8, .. "a comment\0"u8, 1, 2];
+        byte[] fields = [2, 0, 0, 7, .. "name\0"u8, .. "a comment\0"u8, 0, 0];
+        BinaryPrimitives.WriteUInt16LittleEndian(fields.AsSpan(^2), (ushort)Crc32.HashToUInt32([.. header, .. fields[..^2]]));
 
         Assert.Equal("abc"u8, Decompress(CompressionCodec.Gzip, [.. header, .. fields, .. rest]));
 
+        AssertRefused(CompressionCodec.Gzip, [.. header, .. fields[..^1], (byte)~fields[^1], .. rest]);
+        byte[] wrongChecksum = [.. rest[..^5], (byte)~rest[^5], .. rest[^4..]];
+        AssertRefused(CompressionCodec.Gzip, [.. header, .. fields, .. wrongChecksum], BatchError.WrongContent);
         rest[^1] ^= 1;
         AssertRefused(CompressionCodec.Gzip, [.. header, .. fields, .. rest], BatchError.WrongContent);
         for (var cut = 0; cut <= fields.Length; cut++) AssertRefused(CompressionCodec.Gzip, [.. header, .. fields[..cut]]);

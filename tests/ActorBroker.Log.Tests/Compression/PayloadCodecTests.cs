@@ -104,6 +104,38 @@ public sealed class PayloadCodecTests
         Assert.Null(plain);
     }
 
+    [Theory, MemberData(nameof(Codecs))]
+    public void One_byte_beyond_the_bound_is_too_large(CompressionCodec codec)
+    {
+        foreach (var size in Sizes.Where(size => size > 0))
+        {
+            using var stream = PayloadCodec.Compress(codec, Samples.Make("lines", seed: 2, size));
+            Assert.Equal((size, BatchError.TooLarge), (size, PayloadCodec.Decompress(codec, stream.Bytes.Span, size - 1, out _)));
+        }
+    }
+
+    /// <summary>A thread may reuse its encoder, also after it has stopped in the middle of a stream.</summary>
+    [Theory]
+    [InlineData(CompressionCodec.Gzip, 1, 9)]
+    [InlineData(CompressionCodec.Zstd, -131_072, 22)]
+    public void An_abandoned_stream_and_its_level_do_not_affect_the_next(CompressionCodec codec, int fastest, int smallest)
+    {
+        var plain = Samples.Make("lines", seed: 2, size: 20_000);
+        using var noise = PayloadCodec.Compress(CompressionCodec.Lz4, Samples.Make("random", seed: 2, size: 600_000));
+        byte[] Compress(int level)
+        {
+            using var stream = PayloadCodec.Exchange(CompressionCodec.None, plain, codec, level, bytesMax: 1 << 20);
+            return stream!.Bytes.ToArray();
+        }
+
+        var (small, fast) = (Compress(smallest), Compress(fastest));
+        Assert.Null(PayloadCodec.Exchange(CompressionCodec.Lz4, noise.Bytes.Span, codec, fastest, bytesMax: 1_000));
+
+        Assert.Equal(fast, Compress(fastest));
+        Assert.Equal(small, Compress(smallest));
+        Assert.InRange(small.Length, 1, fast.Length - 1);
+    }
+
     [Theory]
     [InlineData(5)]
     [InlineData(6)]

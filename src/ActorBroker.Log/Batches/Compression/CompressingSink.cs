@@ -9,7 +9,7 @@ namespace ActorBroker.Log;
 internal sealed class CompressingSink(CompressionCodec codec, int level, int plainBytes, int bytesMax) : IDecompressionSink, IDisposable
 {
     private readonly OutputBuffer _output = new(Array.MaxLength, Math.Min(plainBytes, bytesMax));
-    private GZipStream? _gzip;
+    private GZipEncoder? _gzip;
     private bool _hasStarted;
 
     public bool IsTooLarge => _output.Total > bytesMax;
@@ -19,7 +19,7 @@ internal sealed class CompressingSink(CompressionCodec codec, int level, int pla
         var used = codec switch
         {
             CompressionCodec.None => Copy(piece),
-            CompressionCodec.Gzip => Zip(piece, isLast),
+            CompressionCodec.Gzip => GzipCodec.Compress(piece, isLast, _gzip ??= new GZipEncoder(level), _output),
             CompressionCodec.Snappy => SnappyCodec.Compress(piece, isFirst: !_hasStarted, isLast, _output),
             CompressionCodec.Lz4 => Lz4Codec.Compress(piece, isFirst: !_hasStarted, isLast, level, _output),
             CompressionCodec.Zstd => ZstdCodec.Compress(piece, isFirst: !_hasStarted, isLast, level, plainBytes, _output),
@@ -41,14 +41,6 @@ internal sealed class CompressingSink(CompressionCodec codec, int level, int pla
     private int Copy(ReadOnlySpan<byte> piece)
     {
         Check.That(_output.TryWrite(piece));
-        return piece.Length;
-    }
-
-    private int Zip(ReadOnlySpan<byte> piece, bool isLast)
-    {
-        _gzip ??= GzipCodec.Compress(level, _output);
-        _gzip.Write(piece);
-        if (isLast) _gzip.Dispose();
         return piece.Length;
     }
 }

@@ -1,182 +1,56 @@
-using System.Buffers.Binary;
+using System.Buffers;
 using System.IO.Compression;
-using System.IO.Hashing;
 
 namespace ActorBroker.Log;
 
-/// <summary>One gzip member (RFC 1952), by the framework's deflate.</summary>
-/// <remarks>
-/// <code>
-/// 1f 8b 08 | FLG | time 4 | XFL | OS | [extra: size 2, bytes] | [name … 00] | [comment … 00] | [header checksum 2] | deflate | CRC-32 4 |
-/// plain size 4 FLG  bit 1 header checksum, 2 extra, 3 name, 4 comment
-/// </code>
-/// Little endian. The header and trailer are parsed here because the framework's reader accepts truncated streams and, unlike most clients,
-/// continues into the next member.
-/// </remarks>
+/// <summary>One gzip member (RFC 1952), by .NET's zlib, which checks the header and the trailer.</summary>
 internal static class GzipCodec
 {
-    private const int HeaderBytes = 10, TrailerBytes = 8, FlagsAt = 3;
-    private const int HeaderChecksumBit = 0x02, ExtraBit = 0x04, NameBit = 0x08, CommentBit = 0x10, ReservedMask = 0xe0;
     private const int PieceBytes = 16 * ByteSizes.KiB;
 
-    private static ReadOnlySpan<byte> Magic => [0x1f, 0x8b, 8];
+    // A decoder is expensive to create and not thread-safe, so each thread has one.
+    [ThreadStatic]
+    private static GZipDecoder? _decoder;
 
-    /// <summary>Decompresses one member and checks its trailer. Exceptions that .NET throws for corrupt input are caught here.</summary>
     public static BatchError Decompress(ReadOnlySpan<byte> input, OutputBuffer output)
     {
-        if (!TrySkipHeader(ref input) || input.Length <= TrailerBytes) return BatchError.BadCompression;
-        var trailer = input[^TrailerBytes..];
-        input = input[..^TrailerBytes];
-        var copy = BufferPool<byte>.Shared.Rent(input.Length);   // the framework reads streams, and a span cannot be one
-        try
-        {
-            input.CopyTo(copy);
-            var source = new DeflateSource(copy, input.Length);
-            using var deflate = new DeflateStream(source, CompressionMode.Decompress);
-            var checksum = new Crc32();
-            if (!TryCopy(deflate, output, checksum)) return BatchError.TooLarge;
-            return source.End switch
-            {
-                StreamEnd.Missing => BatchError.BadCompression,
-                StreamEnd.Early => BatchError.BytesAfterStream,
-                _ => checksum.GetCurrentHashAsUInt32() == BinaryPrimitives.ReadUInt32LittleEndian(trailer)
-                    && output.Total == BinaryPrimitives.ReadInt32LittleEndian(trailer[sizeof(uint)..])
-                        ? BatchError.None
-                        : BatchError.WrongContent,
-            };
-        }
-        catch (Exception damaged) when (damaged is InvalidDataException or IOException)
-        {
-            return BatchError.BadCompression;
-        }
-        finally
-        {
-            BufferPool<byte>.Shared.Return(copy);
-        }
-    }
+        (_decoder ??= new GZipDecoder()).Reset();
 
-    /// <summary>Starts a compression stream. Disposing it writes its end.</summary>
-    /// <param name="level">1 (fast) to 9 (small), or −1: 6.</param>
-    public static GZipStream Compress(int level, OutputBuffer output) =>
-        new(new BufferStream(output), new ZLibCompressionOptions { CompressionLevel = level });
-
-    private static bool TrySkipHeader(ref ReadOnlySpan<byte> input)
-    {
-        if (input.Length < HeaderBytes || !input.StartsWith(Magic)) return false;
-        var flags = input[FlagsAt];
-        input = input[HeaderBytes..];
-        return (flags & ReservedMask) == 0
-            && ((flags & ExtraBit) == 0
-                || (BinaryPrimitives.TryReadUInt16LittleEndian(input, out var extraBytes)
-                    && TrySkip(ref input, sizeof(ushort) + extraBytes)))
-            && ((flags & NameBit) == 0 || TrySkip(ref input, input.IndexOf((byte)0) + 1))
-            && ((flags & CommentBit) == 0 || TrySkip(ref input, input.IndexOf((byte)0) + 1))
-            && ((flags & HeaderChecksumBit) == 0 || TrySkip(ref input, sizeof(ushort)));
-    }
-
-    /// <param name="input">The input to advance.</param>
-    /// <param name="count">0 if the terminator was not found.</param>
-    private static bool TrySkip(ref ReadOnlySpan<byte> input, int count)
-    {
-        if (count == 0 || count > input.Length) return false;
-        input = input[count..];
-        return true;
-    }
-
-    /// <summary>Returns false if the data exceeds the output limit.</summary>
-    private static bool TryCopy(DeflateStream deflate, OutputBuffer output, Crc32 checksum)
-    {
+        // At the output limit, only a further byte tells whether the member ends there.
         Span<byte> beyond = stackalloc byte[1];
-        while (output.BytesLeft > 0)
+        while (true)
         {
-            if (!output.TryReserve(Math.Min(output.BytesLeft, PieceBytes))) return false;
-            var read = deflate.Read(output.FreeSpace);
-            if (read == 0) return true;
-            checksum.Append(output.FreeSpace[..read]);
-            output.Advance(read);
+            if (output.FreeSpace.IsEmpty && !output.TryReserve(Math.Min(output.BytesLeft, PieceBytes))) return BatchError.TooLarge;
+            var status = _decoder.Decompress(input, output.BytesLeft > 0 ? output.FreeSpace : beyond, out var read, out var written);
+            if (written > output.BytesLeft) return BatchError.TooLarge;
+            output.Advance(written);
+            input = input[read..];
+            if (status != OperationStatus.DestinationTooSmall) return ErrorOf(status, unreadBytes: input.Length);
         }
-
-        return deflate.Read(beyond) == 0;
     }
 
-    /// <summary>Where the deflate stream ended relative to its input.</summary>
-    private enum StreamEnd
+    /// <summary>Writes part of a member.</summary>
+    /// <param name="encoder">A new one for each member. At level 1, an encoder that is reset within a member omits the next block's
+    /// header.</param>
+    /// <returns>The number of bytes consumed, which is always all.</returns>
+    public static int Compress(ReadOnlySpan<byte> piece, bool isLast, GZipEncoder encoder, OutputBuffer output)
     {
-        /// <summary>Before the last byte.</summary>
-        Early,
-
-        /// <summary>With the last byte.</summary>
-        Exact,
-
-        /// <summary>The stream is truncated.</summary>
-        Missing,
-    }
-
-    /// <summary>The decompressor's input. The decompressor does not report where the stream ended, but stops reading there, so the last
-    /// byte is returned separately to detect the end.</summary>
-    private sealed class DeflateSource(byte[] bytes, int length) : OneWayStream
-    {
-        private int _at;
-
-        public StreamEnd End { get; private set; }
-
-        public override bool CanRead => true;
-
-        public override int Read(Span<byte> buffer)
+        var input = piece;
+        while (true)
         {
-            if (buffer.IsEmpty) return 0;
-            if (_at == length)
-            {
-                End = StreamEnd.Missing;
-                return 0;
-            }
-
-            var count = Math.Min(Math.Max(1, length - 1 - _at), buffer.Length);
-            bytes.AsSpan(_at, count).CopyTo(buffer);
-            _at += count;
-            if (_at == length) End = StreamEnd.Exact;
-            return count;
+            var status = encoder.Compress(input, output.GetSpan(), out var read, out var written, isLast);
+            output.Advance(written);
+            if (status == OperationStatus.Done) return piece.Length;
+            input = input[read..];
         }
-
-        public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
     }
 
-    /// <summary>Adapts the output buffer to the stream that .NET's compressor needs.</summary>
-    private sealed class BufferStream(OutputBuffer output) : OneWayStream
+    private static BatchError ErrorOf(OperationStatus status, int unreadBytes) => status switch
     {
-        public override bool CanWrite => true;
+        OperationStatus.Done => unreadBytes == 0 ? BatchError.None : BatchError.BytesAfterStream,
 
-        public override void Write(ReadOnlySpan<byte> buffer) => Check.That(output.TryWrite(buffer));
-
-        public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-    }
-
-    private abstract class OneWayStream : Stream
-    {
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
-
-        public override void Flush()
-        {
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-    }
+        // The decoder stops after the field that is wrong, and a member ends with its checksum and its size.
+        OperationStatus.InvalidData when unreadBytes is 0 or sizeof(uint) => BatchError.WrongContent,
+        _ => BatchError.BadCompression,
+    };
 }

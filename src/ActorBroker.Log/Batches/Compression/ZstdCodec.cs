@@ -1,11 +1,12 @@
 using System.Buffers;
+using System.IO.Compression;
 using ZstdSharp;
 using ZstdSharp.Unsafe;
 
 namespace ActorBroker.Log;
 
-/// <summary>One zstd frame (RFC 8878), by ZstdSharp. Reads everything but dictionaries; content size and checksum are checked
-/// where the frame has them.</summary>
+/// <summary>One zstd frame (RFC 8878). .NET encodes it, and ZstdSharp decodes it, because each is the faster one at that. Reads everything
+/// but dictionaries; content size and checksum are checked where the frame has them.</summary>
 /// <remarks>If the whole output is kept in memory, it is decoded in one call and also serves as zstd's window. No separate window is then
 /// allocated, whatever window size the frame declares. Large streamed output needs the library's window of up to 128 MiB, as in Kafka; only
 /// its used part takes memory.</remarks>
@@ -38,7 +39,10 @@ internal static class ZstdCodec
     private static Decompressor? _decompressor;
 
     [ThreadStatic]
-    private static Compressor? _compressor;
+    private static ZstandardEncoder? _encoder;
+
+    [ThreadStatic]
+    private static int _encoderLevel;
 
     public static BatchError Decompress(ReadOnlySpan<byte> input, OutputBuffer output)
     {
@@ -117,32 +121,31 @@ internal static class ZstdCodec
     /// <returns>The number of bytes consumed, which is always all.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, int level, int plainBytes, OutputBuffer output)
     {
-        if (_compressor is null)
-        {
-            _compressor = new Compressor();
-            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_windowLog, WrittenWindowLog);
-        }
+        if (isFirst) StartFrame(level, plainBytes);
 
-        if (isFirst)
-        {
-            _compressor.ResetStream();
-            if (_compressor.Level != level) _compressor.Level = level;
-            if (isLast)
-            {
-                output.Advance(_compressor.Wrap(piece, output.GetSpan(Compressor.GetCompressBound(piece.Length))));
-                return piece.Length;
-            }
-
-            _compressor.SetPledgedSrcSize((ulong)plainBytes);
-        }
-
+        // With room for a block's worst case, the encoder writes straight into the output.
+        var room = (int)ZstandardEncoder.GetMaxCompressedLength(Math.Min(piece.Length, PieceBytes));
         var input = piece;
         while (true)
         {
-            var status = _compressor.WrapStream(input, output.GetSpan(PieceBytes), out var read, out var written, isLast);
+            var status = _encoder!.Compress(input, output.GetSpan(room), out var read, out var written, isLast);
+            Check.That(status != OperationStatus.InvalidData);
             output.Advance(written);
+            if (status == OperationStatus.Done) return piece.Length;
             input = input[read..];
-            if (isLast ? status == OperationStatus.Done : input.IsEmpty) return piece.Length;
         }
+    }
+
+    private static void StartFrame(int level, int plainBytes)
+    {
+        if (_encoder is null || _encoderLevel != level)
+        {
+            var previous = _encoder;
+            (_encoder, _encoderLevel) = (new ZstandardEncoder(level, WrittenWindowLog), level);
+            previous?.Dispose();
+        }
+
+        _encoder.Reset();
+        _encoder.SetSourceLength(plainBytes);
     }
 }
