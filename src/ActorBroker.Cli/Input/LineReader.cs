@@ -34,16 +34,28 @@ internal sealed class LineReader(Stream input, TextOptions? text = null) : Input
         }
     }
 
-    /// <summary>Detects the encoding and the line ending, and returns false if more input is needed. One complete line is enough, so that
-    /// typed input is sent at once.</summary>
+    /// <summary>Reads the byte-order mark and detects the line ending. Returns false if more input is needed. One complete line is enough,
+    /// so that typed input is sent at once.</summary>
     private bool Detect()
     {
         var isEnough = IsAtEnd || Buffered.Length >= sizeof(int) * LineEnds.SampleUnits;
-        var layout = TextLayout.Detect(Buffered.Span, TextFormat.Lines, text!, IsAtEnd, isEnough)!;
+        var layout = LayoutOf(Buffered.Span, isEnough);
         (_encoding, _otherEnd) = (layout.Encoding, layout.CrEndsLines ? '\r' : '\n');
         if (!isEnough && _encoding.IndexOfAny(Buffered.Span, '\n', _otherEnd) < 0) return false;
         Consume(layout.First);
         return true;
+    }
+
+    private TextLayout LayoutOf(ReadOnlySpan<byte> head, bool isEnough)
+    {
+        try
+        {
+            return TextLayout.Detect(head, TextFormat.Lines, text!, IsAtEnd, isEnough)!;
+        }
+        catch (FormatException cause)
+        {
+            throw new CliException($"the input {cause.Message}, or give --input bytes", cause);
+        }
     }
 
     private bool IsLfAt(int at) => _encoding.IndexOfAny(Buffered.Span.Slice(at, _encoding.Width), '\n', '\n') == 0;

@@ -8,7 +8,6 @@ internal sealed class TextEncoding
 {
     public const string NameRule = "is not a supported encoding, like utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis";
     public static readonly TextEncoding Utf8 = new(new UTF8Encoding(true, true));
-    private const int SampleBytes = 4096;
 
     /// <summary>UTF-32 is first, because its byte-order mark begins with that of UTF-16.</summary>
     private static readonly TextEncoding[] Unicode =
@@ -49,21 +48,15 @@ internal sealed class TextEncoding
         }
     }
 
-    /// <summary>A byte-order mark wins over <paramref name="given"/>, because a directory may have files of both kinds.</summary>
-    public static TextEncoding Detect(ReadOnlySpan<byte> head, TextEncoding? given)
+    /// <returns>The encoding whose byte-order mark begins <paramref name="head"/>, or null.</returns>
+    public static TextEncoding? MarkedIn(ReadOnlySpan<byte> head)
     {
         foreach (var each in Unicode)
         {
             if (head.StartsWith(each.ByteOrderMark)) return each;
         }
 
-        if (given is not null) return given;
-        foreach (var each in Unicode)
-        {
-            if (each.Width == 2 && each.Resembles(head[..Math.Min(head.Length, SampleBytes)])) return each;
-        }
-
-        return Utf8;
+        return null;
     }
 
     /// <summary>Maps each whole code unit to one byte. An ASCII character keeps its value, and any other code unit becomes a byte above
@@ -109,14 +102,4 @@ internal sealed class TextEncoding
     }
 
     public override string ToString() => _encoding.WebName.ToUpperInvariant();
-
-    /// <summary>Whether bytes without a byte-order mark are mostly ASCII in this encoding, or have all their line ends in it.</summary>
-    private bool Resembles(ReadOnlySpan<byte> sample)
-    {
-        if (sample.Length < 2 * Width || !sample.Contains((byte)0)) return false;
-        var units = Narrow(sample).ToArray();
-        var (feeds, feedBytes) = (units.Count((byte)'\n'), sample[..(units.Length * Width)].Count((byte)'\n'));
-        return !units.Any(unit => unit is < 9 or (> 13 and < 26)) && (feeds > 0 || feedBytes == 0)
-            && (2 * units.Count(unit => unit < 128) > units.Length || (feeds > 1 && feeds == feedBytes));
-    }
 }

@@ -25,7 +25,8 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
             throw new FormatException("is a workbook or an archive, not text: save it as CSV");
         }
 
-        var encoding = TextEncoding.Detect(head, options.Encoding);
+        // A byte-order mark wins over the option, because a directory may have files of both kinds.
+        var encoding = TextEncoding.MarkedIn(head) ?? options.Encoding ?? DefaultEncoding(head, options);
         var first = head.StartsWith(encoding.ByteOrderMark) ? encoding.ByteOrderMark.Length : 0;
         var crEndsLines = options.CrEndsLines ?? LineEnds.AreCr(encoding.Narrow(head[first..]), isIdle, format == TextFormat.Csv);
         var layout = new TextLayout(format, options, encoding, crEndsLines, first);
@@ -40,6 +41,16 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
     /// <summary>One byte for each code unit, with an LF at each line end.</summary>
     public ReadOnlySpan<byte> UnitsOf(ReadOnlySpan<byte> bytes) =>
         CrEndsLines ? LineEnds.AsLf(Encoding.Narrow(bytes)) : Encoding.Narrow(bytes);
+
+    /// <summary>Returns UTF-8, unless a zero byte is in the first line or right after it. A decoder of UTF-8 accepts that byte, but no text
+    /// has it, and UTF-16 has one at each line end. Zeros at the start are the hole of a truncated file.</summary>
+    private static TextEncoding DefaultEncoding(ReadOnlySpan<byte> head, TextOptions options)
+    {
+        var text = head.TrimStart((byte)0);
+        var feed = text.IndexOf((byte)'\n');
+        var start = feed < 0 ? text : text[..Math.Min(feed + 2, text.Length)];
+        return start.Contains((byte)0) ? throw new FormatException(options.NotIn(TextEncoding.Utf8)) : TextEncoding.Utf8;
+    }
 
     private TextLayout? WithTable(ReadOnlySpan<byte> head, bool isFinal, bool isIdle)
     {
@@ -64,11 +75,7 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
         }
 
         var header = hasHeader ? sample.FindHeader() : null;
-        if (header is { IsDecodable: false })
-        {
-            throw new FormatException($"is not in {Encoding}: name its encoding, such as windows-1252, with {Options.Prefix}encoding");
-        }
-
+        if (header is { IsDecodable: false }) throw new FormatException(Options.NotIn(Encoding));
         if (header is { Fields: [] })
         {
             throw new FormatException(

@@ -15,7 +15,7 @@ internal sealed record TextOptions(string Prefix, int LineMax)
 {
     public const string SeparatorRule = "is neither one ASCII character, like ;, nor the word tab";
 
-    /// <summary>The encoding of input without a byte-order mark.</summary>
+    /// <summary>The encoding of input without a byte-order mark. Null means UTF-8.</summary>
     public TextEncoding? Encoding { get; init; }
 
     /// <summary>Whether a CR without an LF ends a line.</summary>
@@ -28,6 +28,10 @@ internal sealed record TextOptions(string Prefix, int LineMax)
 
     /// <summary>Column names. Unless <see cref="HeaderRow"/> is set too, the input has no header.</summary>
     public IReadOnlyList<string> Columns { get; init; } = [];
+
+    /// <summary>The predicate of a message about input that is not valid in its encoding.</summary>
+    public string NotIn(TextEncoding encoding) =>
+        $"is not in {encoding}: name its encoding, such as windows-1252 or utf-16, with {Prefix}encoding";
 
     /// <returns>Null if the text breaks <see cref="SeparatorRule"/>.</returns>
     public static char? ParseSeparator(string text) => text switch

@@ -91,13 +91,7 @@ internal sealed class TextRecords
         var line = LineEnds.Trim(bytes).ToArray();
         if (line is [] or [DosEndOfFile]) return null;
         if (defect is not null || _layout.Format == TextFormat.Lines) return new(at, line, defect);
-        if (!isDecoded)
-        {
-            return new(
-                at, line,
-                $"it is not in {_layout.Encoding}: name the encoding, such as windows-1252, with {_layout.Options.Prefix}encoding");
-        }
-
+        if (!isDecoded) return new(at, line, $"it {_layout.Options.NotIn(_layout.Encoding)}");
         if (line.AsSpan().Trim(" \t"u8).IsEmpty) return null;
         var row = _layout.Table is { } table
             ? table.RowOf(Encoding.UTF8.GetString(line), bytes.Span.StartsWith(Encoding.UTF8.Preamble), out var problem)

@@ -34,7 +34,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     [Theory]
     [InlineData("utf-8", "\uFEFFk|ü\r\nk|NULL\r\n")]
     [InlineData("utf-16", "\uFEFFk|ü\r\nk|NULL")]
-    [InlineData("utf-16BE", "k|ü\rk|NULL\r")]
+    [InlineData("utf-16BE", "k|ü\rk|NULL\r", "--encoding", "utf-16be")]
     [InlineData("latin1", "k|ü\r\nk|NULL\r", "--encoding", "windows-1252", "--line-end", "cr")]
     public async Task Text_from_Windows_gives_the_same_records(string encoding, string text, params string[] options)
     {
@@ -55,11 +55,32 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
         Assert.Equal("""{"a":"1"}{"a":"1","b":"x"}""", (await broker.RunAsync("consume", topic, "--format", "%k%v")).Ok().Output);
     }
 
+    [Theory]
+    [InlineData("text")]
+    [InlineData("csv")]
+    [InlineData("json")]
+    public async Task UTF_16_without_a_byte_order_mark_requires_the_encoding_option(string input)
+    {
+        var topic = await broker.NewTopicAsync();
+        var run = (await broker.RunAsync(Encoding.Unicode.GetBytes("{}\n{}\n"), ["produce", topic, "--input", input])).FailedWith(1);
+        Assert.Matches("is not in UTF-8: .* with --encoding", run.Error);
+        Assert.Empty((await broker.RunAsync("consume", topic)).Ok().Output);
+    }
+
+    [Fact]
+    public async Task A_line_that_is_not_UTF_8_is_sent_unchanged_with_a_warning()
+    {
+        var topic = await broker.NewTopicAsync();
+        var input = Encoding.Latin1.GetBytes("Graz\nKöln\n");
+        Assert.Contains("line 2 is not UTF-8", (await broker.RunAsync(input, ["produce", topic])).Ok().Error, StringComparison.Ordinal);
+        Assert.Equal(input, (await broker.RunAsync("consume", topic)).Ok().OutputBytes);
+    }
+
     [Fact]
     public async Task Binary_values_round_trip()
     {
         var topic = await broker.NewTopicAsync();
-        (await broker.RunAsync(Binary, ["produce", topic])).Ok();
+        (await broker.RunAsync(Binary, ["produce", topic, "--input", "bytes"])).Ok();
 
         Assert.Equal(Binary, (await broker.RunAsync("consume", topic)).Ok().OutputBytes);
         var json = (await broker.RunAsync("consume", topic, "--json")).Ok().Json;

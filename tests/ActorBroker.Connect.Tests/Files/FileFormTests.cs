@@ -34,7 +34,11 @@ public sealed class FileFormTests : IDisposable
                     from end in new[] { "\n", "\r\n", "\r", "\r\r\n" }
                     from separator in name == "a.csv" ? ",;\t|" : ","
                     select (Encoding: encoding, Text: content.Replace("\n", end, StringComparison.Ordinal).Replace(',', separator));
-        foreach (var form in forms) Assert.Equal((form, Rows), (form, await ReadAsync(Save(name, form.Text, form.Encoding))));
+        foreach (var form in forms)
+        {
+            string[] settings = form.Encoding.Preamble.IsEmpty ? [$"encoding={form.Encoding.WebName}"] : [];
+            Assert.Equal((form, Rows), (form, await ReadAsync(Save(name, form.Text, form.Encoding, settings))));
+        }
     }
 
     [Theory]
@@ -73,6 +77,43 @@ public sealed class FileFormTests : IDisposable
         Assert.Contains("with the setting encoding", await Save("a.csv", "град\nСофия\n", cyrillic).ErrorAsync());
         Assert.Equal("{'град':'София'}", await ReadAsync(Save("a.csv", "град\nСофия\n", cyrillic, "encoding=windows-1251")));
     }
+
+    [Theory]
+    [InlineData("a.csv", "no,town\n7,Graz\n")]
+    [InlineData("a.json", "{'no':'7'}")]
+    [InlineData("a.log", "started\r\nstopped\r\n")]
+    [InlineData("a.log", "\nstarted\n")]
+    [InlineData("a.log", "東京\n大阪\n")]
+    public async Task UTF_16_without_a_byte_order_mark_requires_the_encoding_setting(string name, string content)
+    {
+        foreach (var isBigEndian in new[] { false, true })
+        {
+            var source = Save(name, content, new UnicodeEncoding(isBigEndian, byteOrderMark: false));
+            Assert.Matches("is not in UTF-8: .* with the setting encoding", await source.ErrorAsync());
+        }
+    }
+
+    /// <summary>A checkpoint does not name the encoding, so a file that was begun must stop too, and not go on as UTF-8.</summary>
+    [Fact]
+    public async Task A_half_read_UTF_16_file_waits_for_the_encoding_setting_and_continues_at_its_checkpoint()
+    {
+        var utf16 = new UnicodeEncoding(bigEndian: false, byteOrderMark: false);
+        var begun = Save("a.log", "first\n", utf16, "encoding=utf-16");
+        Assert.Equal("first", await ReadAsync(begun));
+        var unnamed = Save("a.log", "first\nsecond\n", utf16);
+        var named = Save("a.log", "first\nsecond\n", utf16, "encoding=utf-16");
+        foreach (var (file, checkpoint) in begun.Positions) unnamed.Positions[file] = named.Positions[file] = checkpoint;
+
+        Assert.Contains("with the setting encoding", await unnamed.ErrorAsync());
+        Assert.Equal("second", await ReadAsync(named));
+    }
+
+    [Theory]
+    [InlineData("a\nb\0c\n", "a b\0c")]
+    [InlineData("a\0b\nc\n", "a\0b c", "encoding=utf-8")]
+    public async Task A_zero_byte_is_content_after_the_first_line_or_in_a_named_encoding(
+        string content, string rows, params string[] settings) =>
+        Assert.Equal(rows, await ReadAsync(Save("a.log", content, null, settings)));
 
     [Theory]
     [InlineData("a.csv", "Towns;\r\n;\r\nno;town\r\n7;Köln\r\n8;Graz\r\n")]
