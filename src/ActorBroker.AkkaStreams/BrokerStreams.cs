@@ -30,34 +30,15 @@ public static class BrokerStreams
     /// <param name="begin">Subscribes or assigns.</param>
     public static Source<Committable<TKey, TValue>, SourceControl> StrictCommittableSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
-        Committable(client, options, begin, isStrict: true);
+        Source.FromGraph(new RecordStage<TKey, TValue, Committable<TKey, TValue>>(new(client, Manual(options), begin, new(Commits: true))));
 
     /// <summary>Emits an independent strict source per assigned partition, which completes on revocation. If its stream fails, another one
     /// is emitted, which begins at the first unprocessed record.</summary>
     /// <inheritdoc cref="StrictCommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
     public static Source<PartitionSource<TKey, TValue>, SourceControl> StrictPartitionedSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
-        Partitioned(client, options, topics, isStrict: true);
-
-    /// <summary>A source of a group's records, each with an offset that also commits all earlier records of its partition. So the stream
-    /// may drop offsets, but must keep their order. Uncommitted records are redelivered after a failure.</summary>
-    /// <param name="options">Must set <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
-    public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
-        client.CommittableSource(options, consumer => consumer.Subscribe(topics));
-
-    /// <inheritdoc cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
-    /// <param name="begin">Subscribes or assigns.</param>
-    public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
-        Committable(client, options, begin, isStrict: false);
-
-    /// <summary>Emits an independent source per assigned partition, which completes on revocation. If its stream fails, another one is
-    /// emitted, which begins at the first unprocessed record.</summary>
-    /// <inheritdoc cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
-    public static Source<PartitionSource<TKey, TValue>, SourceControl> PartitionedSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
-        Partitioned(client, options, topics, isStrict: false);
+        Source.FromGraph(new PartitionStage<TKey, TValue>(
+            new(client, Manual(options), consumer => consumer.Subscribe(topics), new(Commits: true, IsPartitioned: true))));
 
     /// <summary>A source of a share group's records, each of which the stream must accept, release or reject. When the source ends,
     /// records downstream keep their locks for up to 30 s; when the stream fails, they are released.</summary>
@@ -112,16 +93,6 @@ public static class BrokerStreams
                 .RunWith(Sink.Seq<ProducerRecord<TKey, TValue>>(), materializer).ConfigureAwait(false),
             ct);
     }
-
-    private static Source<Committable<TKey, TValue>, SourceControl> Committable<TKey, TValue>(
-        BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin, bool isStrict) =>
-        Source.FromGraph(
-            new RecordStage<TKey, TValue, Committable<TKey, TValue>>(new(client, Manual(options), begin, new(Commits: true, isStrict))));
-
-    private static Source<PartitionSource<TKey, TValue>, SourceControl> Partitioned<TKey, TValue>(
-        BrokerClient client, ConsumerOptions<TKey, TValue> options, string[] topics, bool isStrict) =>
-        Source.FromGraph(new PartitionStage<TKey, TValue>(
-            new(client, Manual(options), consumer => consumer.Subscribe(topics), new(Commits: true, isStrict, IsPartitioned: true))));
 
     private static ConsumerOptions<TKey, TValue> Manual<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {

@@ -4,12 +4,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The offset after a record. From a strict source, it stands for that record alone. From another source, it also marks all
-/// earlier records of its partition as processed.</summary>
+/// <summary>The offset after a record. It stands for that record alone, and not for earlier ones.</summary>
 /// <remarks>Thread-safe.</remarks>
 public sealed class CommittableOffset
 {
-    internal CommittableOffset(ConsumerLease lease, ProcessedOffsets offsets, Offset next, LinkedListNode<PendingRecord>? pending) =>
+    internal CommittableOffset(ConsumerLease lease, ProcessedOffsets offsets, Offset next, LinkedListNode<PendingRecord> pending) =>
         (Lease, Offsets, Next, Pending) = (lease, offsets, next, pending);
 
     public TopicPartition Partition => Offsets.Of.Partition;
@@ -22,8 +21,7 @@ public sealed class CommittableOffset
     /// <summary>The progress of the assignment under which the record was read.</summary>
     internal ProcessedOffsets Offsets { get; }
 
-    /// <summary>Null unless the source is strict.</summary>
-    internal LinkedListNode<PendingRecord>? Pending { get; }
+    internal LinkedListNode<PendingRecord> Pending { get; }
 
     /// <summary>Marks the record as processed, and waits until all that may be committed is, also through an outage.
     /// <see cref="BrokerStreams.CommitSink"/> does not wait for each commit. If the partition has gone to another member or the source has
@@ -39,15 +37,8 @@ public sealed class CommittableOffset
     /// <param name="ct">Ends the wait. A commit that has begun may still succeed.</param>
     public Task CommitAsync(CancellationToken ct) => ct.IsCancellationRequested ? Task.FromCanceled(ct) : CommitAsync().WaitAsync(ct);
 
-    /// <summary>Tells a strict source that the stream drops this record on purpose, so that commits may pass it. With another source it
-    /// does nothing, because the next offset passes it anyway.</summary>
-    public void Skip()
-    {
-        if (Pending is not null)
-        {
-            Lease.Committer.Complete(this);
-        }
-    }
+    /// <summary>Tells the source that the stream drops this record on purpose, so that commits may pass it.</summary>
+    public void Skip() => Lease.Committer.Complete(this);
 
     public override string ToString() => $"{Partition} before {Next}";
 }

@@ -14,7 +14,7 @@ internal sealed class ConsumerLease
     /// <summary>How long records that are in the stream may take, after their source has ended or their partition is revoked.</summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same, where some of them may never arrive: after a failure, or if the stream may drop records.</summary>
+    /// <summary>The same after a failure, when some of them may never arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <summary>Enough for a failover of the coordinator.</summary>
@@ -36,7 +36,7 @@ internal sealed class ConsumerLease
         (_clock, _settings, Kind, _consumer) = (client.Cluster.Clock, settings, kind, consumer);
         Log = client.System.NamedLog(settings.HasGroup ? $"stream of group {settings.GroupId}" : "stream");
         Sinks = new SourceSinks(RunningSinks.Of(client), kind.IsPartitioned);
-        Committer = new StreamCommitter(client, settings.GroupId, kind.IsStrict, consumer.Commit, OnRefused, Log);
+        Committer = new StreamCommitter(client, settings.GroupId, consumer.Commit, OnRefused, Log);
     }
 
     public SourceKind Kind { get; }
@@ -66,7 +66,7 @@ internal sealed class ConsumerLease
         }
     }
 
-    /// <summary>Finds a record that has held back the commits of a strict source since the previous call.</summary>
+    /// <summary>Finds a record that has held back the commits since the previous call.</summary>
     /// <param name="interval">The time between the calls.</param>
     /// <returns>A description, or null.</returns>
     public string? FindStuckRecord(TimeSpan interval)
@@ -90,10 +90,9 @@ internal sealed class ConsumerLease
 
         if (!revoked.AreLost)
         {
-            var limit = Kind.IsStrict || _isEnding ? DrainTimeout : Grace;
             await WaitAsync(
                 () => _isClosed || !Committer.Any(each => revoked.Partitions.Contains(each.Of.Partition) && IsBusy(each)),
-                limit < _settings.RebalanceTimeout / 2 ? limit : _settings.RebalanceTimeout / 2).ConfigureAwait(false);
+                DrainTimeout < _settings.RebalanceTimeout / 2 ? DrainTimeout : _settings.RebalanceTimeout / 2).ConfigureAwait(false);
 
             // If that fails, the next owner repeats the records.
             await Committer.CommitOnceAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -209,5 +208,4 @@ internal sealed class ConsumerLease
 internal sealed record LeasedConsumer(Func<ImmutableArray<GroupOffset>, Task> Commit, Func<Task> Close, ConsumerSharedState Shared);
 
 /// <param name="Commits">Whether the stream commits, and not the consumer.</param>
-/// <param name="IsStrict">Whether each record must be committed or skipped by itself.</param>
-internal readonly record struct SourceKind(bool Commits, bool IsStrict = false, bool IsPartitioned = false);
+internal readonly record struct SourceKind(bool Commits, bool IsPartitioned = false);

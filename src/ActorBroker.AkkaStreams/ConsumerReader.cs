@@ -37,7 +37,7 @@ internal sealed class ConsumerReader<TKey, TValue>
         var (client, options, begin, kind) = setup;
         var settings = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options) with
         {
-            WaitsForApplication = !kind.IsStrict,
+            WaitsForApplication = !kind.Commits,
             OnRevoked = async revoked =>
             {
                 onRevoked?.Invoke();

@@ -72,10 +72,10 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
     /// <returns>Whether to read another record.</returns>
     protected abstract bool OnRecord(ReadRecord<TKey, TValue> read);
 
-    /// <summary>Lets a strict source commit past the record, which may be its partition's last. All earlier ones must be emitted.</summary>
+    /// <summary>Lets the source commit past the record, which may be its partition's last. All earlier ones must be emitted.</summary>
     protected virtual void OnSkipped(SkippedRecord skipped)
     {
-        if (_setup.Kind.IsStrict)
+        if (_setup.Kind.Commits)
         {
             Track(skipped.Of, skipped.Offset)?.Skip();
         }

@@ -15,8 +15,7 @@ namespace ActorBroker.Streams;
 /// <param name="commit">Queues a commit behind the earlier ones.</param>
 /// <param name="onRefused">Called when the broker refuses a commit for good.</param>
 internal sealed class StreamCommitter(
-    BrokerClient client, string groupId, bool isStrict, Func<ImmutableArray<GroupOffset>, Task> commit, Action<Exception> onRefused,
-    ILoggingAdapter log)
+    BrokerClient client, string groupId, Func<ImmutableArray<GroupOffset>, Task> commit, Action<Exception> onRefused, ILoggingAdapter log)
 {
     /// <summary>About 60 MB. No stream holds that many records, unless it drops them without saying so.</summary>
     internal const int PendingMax = 1_000_000;
@@ -32,7 +31,6 @@ internal sealed class StreamCommitter(
     private long _tracked;
     private bool _isCommitting;
     private bool _isClosed;
-    private bool _hasWarnedOfOrder;
 
     /// <summary>Whether any commit has succeeded.</summary>
     public bool HasCommitted { get; private set; }
@@ -47,12 +45,6 @@ internal sealed class StreamCommitter(
         lock (_gate)
         {
             var offsets = _current = _current?.Of == of ? _current : Find(of) ?? (_partitions[of.Partition] = new ProcessedOffsets(of));
-            if (!isStrict)
-            {
-                offsets.Add(offset);
-                return new CommittableOffset(lease, offsets, offset + 1, pending: null);
-            }
-
             if (++_tracked % RecordsPerCount == 0)
             {
                 RequireRoom();
@@ -67,16 +59,7 @@ internal sealed class StreamCommitter(
     {
         lock (_gate)
         {
-            if (offset.Pending is { } pending)
-            {
-                offset.Offsets.Complete(pending);
-            }
-            else
-            {
-                WarnIfOvertaken(offset);
-                offset.Offsets.CompleteBefore(offset.Next);
-            }
-
+            offset.Offsets.Complete(offset.Pending);
             if (offset.Offsets.IsCommitDue)
             {
                 EnsureCommitting();
@@ -199,17 +182,6 @@ internal sealed class StreamCommitter(
             throw new InvalidOperationException(
                 $"The stream of group {groupId} has neither committed nor skipped more than {PendingMax} records, such as offset "
                 + $"{worst.FirstPending} of {worst.Of.Partition}. A stage that drops a record must call Skip on its offset.");
-        }
-    }
-
-    private void WarnIfOvertaken(CommittableOffset offset)
-    {
-        if (offset.Next < offset.Offsets.CompletedEnd && !_hasWarnedOfOrder)
-        {
-            _hasWarnedOfOrder = true;
-            log.Warning(
-                "The stream of group {0} finishes the records of {1} out of order, so it commits past unprocessed ones, which a failure "
-                + "would lose. Use StrictCommittableSource or StrictPartitionedSource, or keep the order", groupId, offset.Partition);
         }
     }
 

@@ -37,22 +37,16 @@ internal sealed class ProcessedOffsets(AssignedPartition of)
     public LinkedListNode<PendingRecord> AddPending(Offset offset)
     {
         var added = _pending.AddLast(new PendingRecord(offset, DeliveredEnd));
-        Add(offset);
+        DeliveredEnd = offset + 1;
         return added;
     }
-
-    /// <summary>Adds a record that counts as complete once a later one does.</summary>
-    public void Add(Offset offset) => DeliveredEnd = offset + 1;
 
     /// <summary>Repeating it changes nothing.</summary>
     public void Complete(LinkedListNode<PendingRecord> record)
     {
         record.List?.Remove(record);
-        CompleteBefore(record.Value.Offset + 1);
+        CompletedEnd = Offset.Max(CompletedEnd, record.Value.Offset + 1);
     }
-
-    /// <summary>Completes the records of <see cref="Add"/> before this offset.</summary>
-    public void CompleteBefore(Offset next) => CompletedEnd = Offset.Max(CompletedEnd, next);
 
     public void OnCommitted(Offset offset) => _committed = Offset.Max(_committed, offset);
 }

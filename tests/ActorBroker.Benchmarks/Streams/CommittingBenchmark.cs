@@ -20,7 +20,7 @@ internal static class CommittingBenchmark
     {
         var (node, words) = await Peer.StartAsync("node-peer");
         await FillAsync(words[0]);
-        Dictionary<string, Func<string, Task<double>>> ways = new() { ["committable"] = CommittableAsync, ["strict"] = StrictAsync };
+        Dictionary<string, Func<string, Task<double>>> ways = new() { ["strict"] = StrictAsync };
         if (args is ["--before", var folder]) ways["before"] = EarlierLibraries.Load(Path.GetFullPath(folder));
         var rates = ways.Keys.ToDictionary(name => name, _ => new List<double>());
         for (var run = -WarmUps; run < Runs; run++)
@@ -45,10 +45,7 @@ internal static class CommittingBenchmark
         return 0;
     }
 
-    /// <summary>Uses only what release 1.4.0 has.</summary>
-    private static Task<double> CommittableAsync(string bootstrap) =>
-        RateAsync(bootstrap, (client, options) => client.CommittableSource(options, Topic));
-
+    /// <summary>Uses only what release 1.5.0 has.</summary>
     private static Task<double> StrictAsync(string bootstrap) =>
         RateAsync(bootstrap, (client, options) => client.StrictCommittableSource(options, Topic));
 
@@ -128,7 +125,7 @@ internal static class CommittingBenchmark
     {
         public static Func<string, Task<double>> Load(string folder) => new EarlierLibraries(folder)
             .LoadFromAssemblyPath(typeof(CommittingBenchmark).Assembly.Location).GetType(typeof(CommittingBenchmark).FullName!)!
-            .GetMethod(nameof(CommittableAsync), BindingFlags.NonPublic | BindingFlags.Static)!
+            .GetMethod(nameof(StrictAsync), BindingFlags.NonPublic | BindingFlags.Static)!
             .CreateDelegate<Func<string, Task<double>>>();
 
         protected override Assembly? Load(AssemblyName name) => name.Name!.StartsWith("ActorBroker.", StringComparison.Ordinal)

@@ -25,9 +25,7 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
     /// <summary>Of the latest materialization.</summary>
     private SourceControl? _control;
 
-    private Source<Committable<string, string>, SourceControl> Records => client.CommittableSource(Options, model.Input);
-
-    private Source<Committable<string, string>, SourceControl> StrictRecords => client.StrictCommittableSource(Options, model.Input);
+    private Source<Committable<string, string>, SourceControl> Records => client.StrictCommittableSource(Options, model.Input);
 
     private Source<ShareRecord<string, string>, SourceControl> Jobs =>
         client.ShareSource<string, string>(new() { GroupId = ApplicationModel.Group, Topics = [model.Input] });
@@ -35,7 +33,7 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
     public async Task RunHostedAsync(CancellationToken stop)
     {
         await using var services = new ServiceCollection().AddLogging().AddSingleton(client)
-            .AddStream("billing", (_, _) => WithOutput(StrictRecords.SelectAsyncUnordered(Parallelism, ToOutputAsync))
+            .AddStream("billing", (_, _) => WithOutput(Records.SelectAsyncUnordered(Parallelism, ToOutputAsync))
                 .ToMaterialized(client.CommitSink(), Keep.Both))
             .BuildServiceProvider();
         var stream = services.GetServices<IHostedService>().OfType<IHealthCheck>().Cast<IHostedService>().Single();
@@ -63,17 +61,17 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
             .RunWith(Sink.Ignore<bool>(), _materializer),
         WayToConsume.RestartSource => Commit(Restarting(Records.SelectAsync(Parallelism, HandleAsync), stop)),
         WayToConsume.Filtered => Commit(Restarting(
-            Records.SelectAsync(Parallelism, HandleAsync).Where(offset => offset.Next.Value % 400 < 7)
+            Records.SelectAsync(Parallelism, HandleAsync).Where(offset => KeepOrSkip(offset, offset.Next.Value % 400 < 7))
                 .GroupedWithin(5, TimeSpan.FromSeconds(1)).SelectMany(offsets => offsets), stop)),
         WayToConsume.ProducerFlow => Commit(Restarting(WithOutput(Records.SelectAsync(Parallelism, ToOutputAsync)), stop)),
         WayToConsume.CommitEach => Restarting(Records.SelectAsync(Parallelism, HandleAsync).SelectAsync(1, CommitAsync), stop)
             .RunWith(Sink.Ignore<CommittableOffset>(), _materializer),
         WayToConsume.MergedPartitions => Commit(Restarting(
-            client.PartitionedSource(Options, model.Input).MergeMany(PartitionsMax, each => each.Records.SelectAsync(2, HandleAsync)),
+            client.StrictPartitionedSource(Options, model.Input).MergeMany(PartitionsMax, each => each.Records.SelectAsync(2, HandleAsync)),
             stop)),
-        WayToConsume.SeparatePartitions => Controlled(client.PartitionedSource(Options, model.Input))
+        WayToConsume.SeparatePartitions => Controlled(client.StrictPartitionedSource(Options, model.Input))
             .RunForeach(each => Commit(each.Records.SelectAsync(2, HandleAsync)), _materializer),
-        WayToConsume.Strict => Commit(Restarting(InAnyOrder(StrictRecords), stop)),
+        WayToConsume.Strict => Commit(Restarting(InAnyOrder(Records), stop)),
         WayToConsume.StrictPartitions => Controlled(client.StrictPartitionedSource(Options, model.Input))
             .RunForeach(each => Commit(InAnyOrder(each.Records)), _materializer),
         _ => throw new InvalidOperationException($"{model.Way} is no stream."),
@@ -89,12 +87,13 @@ internal sealed class StreamPrograms(ApplicationModel model, BrokerClient client
             Restarts);
 
     private Source<CommittableOffset, SourceControl> InAnyOrder(Source<Committable<string, string>, SourceControl> records) =>
-        records.SelectAsyncUnordered(Parallelism, HandleAsync).Where(offset =>
-        {
-            var isKept = offset.Next.Value % 3 == 0;
-            if (!isKept) offset.Skip();
-            return isKept;
-        });
+        records.SelectAsyncUnordered(Parallelism, HandleAsync).Where(offset => KeepOrSkip(offset, offset.Next.Value % 3 == 0));
+
+    private static bool KeepOrSkip(CommittableOffset offset, bool isKept)
+    {
+        if (!isKept) offset.Skip();
+        return isKept;
+    }
 
     private Task<Done> Commit<TMat>(Source<CommittableOffset, TMat> offsets) => offsets.RunWith(client.CommitSink(), _materializer);
 

@@ -20,22 +20,22 @@ internal enum WayToConsume
     PlainSource,
     ShareSource,
 
-    /// <summary>A <c>CommittableSource</c> in a <c>RestartSource</c>, and a <c>CommitSink</c> behind that.</summary>
+    /// <summary>A <c>StrictCommittableSource</c> in a <c>RestartSource</c>, and a <c>CommitSink</c> behind that.</summary>
     RestartSource,
 
-    /// <summary>The same, with stages that drop and group offsets.</summary>
+    /// <summary>The same, with stages that skip and group offsets.</summary>
     Filtered,
 
     /// <summary>The same, with a <c>ProducerFlow</c>.</summary>
     ProducerFlow,
 
-    /// <summary>A <c>CommittableSource</c> whose stream awaits the commit of each offset.</summary>
+    /// <summary>A <c>StrictCommittableSource</c> whose stream awaits the commit of each offset.</summary>
     CommitEach,
 
-    /// <summary>A <c>PartitionedSource</c> whose sources are merged.</summary>
+    /// <summary>A <c>StrictPartitionedSource</c> whose sources are merged.</summary>
     MergedPartitions,
 
-    /// <summary>A <c>PartitionedSource</c> with a stream and a sink for each partition.</summary>
+    /// <summary>A <c>StrictPartitionedSource</c> with a stream and a sink for each partition.</summary>
     SeparatePartitions,
 
     /// <summary>A <c>StrictCommittableSource</c> in a <c>RestartSource</c>, with stages that reorder and skip records.</summary>
@@ -78,5 +78,5 @@ internal static class Ways
 
     /// <summary>Whether a graceful stop promises that each processed record is committed.</summary>
     public static bool CommitsAtStop(this WayToConsume way) =>
-        way is not (WayToConsume.Projection or WayToConsume.Filtered or WayToConsume.ManualCommits);
+        way is not (WayToConsume.Projection or WayToConsume.ManualCommits);
 }

@@ -16,7 +16,7 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(from, 500);
 
-        var (control, committed) = node.Client.CommittableSource(Group("copies"), from)
+        var (control, committed) = node.Client.StrictCommittableSource(Group("copies"), from)
             .SelectAsync(
                 8,
                 each => Task.FromResult((Record: new ProducerRecord<string, string>(to, each.Record.Key, each.Record.Value), each.Offset)))
@@ -38,7 +38,7 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
         var topic = await node.NewTopicAsync();
         await node.FillAsync(topic, 3);
         var (taken, mayContinue) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var (control, _) = node.Client.CommittableSource(Group("slow"), topic)
+        var (control, _) = node.Client.StrictCommittableSource(Group("slow"), topic)
             .SelectAsync(1, async each =>
             {
                 taken.TrySetResult();
@@ -64,7 +64,7 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
         var (seen, hasFailed) = (new List<string>(), false);
         var restarts = RestartSettings.Create(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(100), 0.1);
         var running = RestartSource.OnFailuresWithBackoff(
-                () => node.Client.CommittableSource(Group("fails"), topic).SelectAsync(1, async each =>
+                () => node.Client.StrictCommittableSource(Group("fails"), topic).SelectAsync(1, async each =>
                 {
                     if (each.Record.Value == "10" && !hasFailed)
                     {
@@ -106,9 +106,9 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
     [Fact]
     public void Committable_source_requires_a_group_and_rejects_auto_commit()
     {
-        Assert.Throws<ArgumentException>(() => node.Client.CommittableSource(new ConsumerOptions<string, string>(), "t"));
+        Assert.Throws<ArgumentException>(() => node.Client.StrictCommittableSource(new ConsumerOptions<string, string>(), "t"));
         Assert.Throws<ArgumentException>(
-            () => node.Client.CommittableSource(Group("g") with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, "t"));
+            () => node.Client.StrictCommittableSource(Group("g") with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, "t"));
     }
 
     private static ConsumerOptions<string, string> Group(string id) => new() { GroupId = id };

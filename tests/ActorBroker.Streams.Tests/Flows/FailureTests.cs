@@ -21,7 +21,7 @@ public sealed class FailureTests(StreamNode node) : IClassFixture<StreamNode>
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(from, 500);
         var (calls, stop) = (0, KillSwitches.Shared("stop"));
-        var pipeline = node.Client.CommittableSource(Group(from), from)
+        var pipeline = node.Client.StrictCommittableSource(Group(from), from)
             .Select(each => ++calls % 200 == 0
                 ? throw new FormatException()
                 : (new ProducerRecord<string, string>(to, null, each.Record.Value), each.Offset))

@@ -19,9 +19,9 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         var (from, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
         await node.FillAsync(from, 2000, i => i % 2);
         var source = isPartitioned
-            ? node.Client.PartitionedSource(Group(from), from)
+            ? node.Client.StrictPartitionedSource(Group(from), from)
                 .MergeMany(2, partition => partition.Records)
-            : node.Client.CommittableSource(Group(from), from);
+            : node.Client.StrictCommittableSource(Group(from), from);
         var (written, many) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
         // The first commit is still in flight when the stream ends, so offsets are waiting behind it.
@@ -52,7 +52,7 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         await node.FillAsync(topic, 1);
         using var refused = node.Faults.Refuse(ApiKey.OffsetCommit, error, topic: topic);
         var (taken, mayContinue) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var (control, finished) = node.Client.CommittableSource(Group(topic), topic)
+        var (control, finished) = node.Client.StrictCommittableSource(Group(topic), topic)
             .SelectAsync(2, async each =>
             {
                 taken.SetResult();
@@ -77,7 +77,7 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         await node.FillAsync(topic, 1);
         using var refused = node.Faults.Refuse(ApiKey.OffsetCommit, ErrorCode.RebalanceInProgress, times: 1, topic: topic);
         var (control, finished) = node.Client
-            .CommittableSource(Group(topic), consumer => consumer.Assign(new Messages.TopicPartition(topic, 0)))
+            .StrictCommittableSource(Group(topic), consumer => consumer.Assign(new Messages.TopicPartition(topic, 0)))
             .Select(each => each.Offset).ToMaterialized(node.Client.CommitSink(), Keep.Both).Run(node.Materializer);
         await Eventually.TrueAsync(() => refused.Felt == 1);
 
@@ -99,10 +99,10 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         var dropAll = Flow.Create<Committable<string, string>>().Where(each => each.Record.Value == "9" && !last.TrySetResult())
             .Select(each => each.Offset).To(node.Client.CommitSink());
         var control = isPartitioned
-            ? node.Client.PartitionedSource(Group(topic), topic)
+            ? node.Client.StrictPartitionedSource(Group(topic), topic)
                 .To(Sink.ForEach<PartitionSource<string, string>>(each => each.Records.RunWith(dropAll, node.Materializer)))
                 .Run(node.Materializer)
-            : node.Client.CommittableSource(Group(topic), topic).To(isAsync ? dropAll.Async() : dropAll).Run(node.Materializer);
+            : node.Client.StrictCommittableSource(Group(topic), topic).To(isAsync ? dropAll.Async() : dropAll).Run(node.Materializer);
         await WithTimeout(last.Task);
 
         await WithTimeout(control.StopAsync());

@@ -18,7 +18,7 @@ public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode
         await node.FillAsync(topic, 2 * Each, i => i % 2);
         var mayContinue = new TaskCompletionSource();
         var seen = new ConcurrentDictionary<int, int>();
-        var control = node.Client.PartitionedSource(new ConsumerOptions<string, string> { GroupId = "partitions" }, topic)
+        var control = node.Client.StrictPartitionedSource(new ConsumerOptions<string, string> { GroupId = "partitions" }, topic)
             .SelectAsync(8, partition =>
             {
                 _ = partition.Records
@@ -63,7 +63,8 @@ public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode
         await WithTimeout(first.StopAsync());
         await WithTimeout(second.StopAsync());
 
-        SourceControl Run(string name) => node.Client.PartitionedSource(new ConsumerOptions<string, string> { GroupId = "moves" }, topic)
+        SourceControl Run(string name) => node.Client
+            .StrictPartitionedSource(new ConsumerOptions<string, string> { GroupId = "moves" }, topic)
             .MergeMany(8, partition => partition.Records.Select(each =>
             {
                 owners[partition.Partition.Partition] = name;

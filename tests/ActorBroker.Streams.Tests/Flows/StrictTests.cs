@@ -99,7 +99,7 @@ public sealed class StrictTests(StreamNode node) : IClassFixture<StreamNode>
         var seen = 0;
         _ = app.Client.StrictCommittableSource(Group($"{topic}-stuck"), topic)
             .RunForeach(_ => Interlocked.Increment(ref seen), app.Materializer);
-        _ = app.Client.PartitionedSource(Group($"{topic}-narrow"), topic).MergeMany(1, partition => partition.Records)
+        _ = app.Client.StrictPartitionedSource(Group($"{topic}-narrow"), topic).MergeMany(1, partition => partition.Records)
             .RunForeach(_ => Interlocked.Increment(ref seen), app.Materializer);
         await Eventually.TrueAsync(() => seen == 15);
         Assert.Empty(app.Warnings);
@@ -109,21 +109,6 @@ public sealed class StrictTests(StreamNode node) : IClassFixture<StreamNode>
             clock.Advance(TimeSpan.FromMinutes(1));
             return app.HasWarned("has been in the stream for more than 60 s") && app.HasWarned("MergeMany needs a breadth");
         });
-    }
-
-    [Fact]
-    public async Task A_source_that_is_not_strict_warns_once_of_offsets_out_of_order()
-    {
-        var topic = await node.NewTopicAsync();
-        await node.FillAsync(topic, 10);
-        await using var app = new StreamApplication(node);
-
-        await WithTimeout(app.Client.CommittableSource(Group(topic), topic).Select(each => each.Offset).Grouped(10).Take(1)
-            .SelectMany(offsets => offsets.Reverse()).RunWith(app.Client.CommitSink(), app.Materializer));
-
-        await app.UntilWarnedAsync("Use StrictCommittableSource");
-        Assert.Single(app.Warnings);
-        Assert.Equal(10, await node.CommittedAsync(topic, topic));
     }
 
     private static ConsumerOptions<string, string> Group(string id) => new() { GroupId = id };
