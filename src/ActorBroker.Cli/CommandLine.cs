@@ -134,7 +134,7 @@ internal static class CommandLine
             new Command("acls", "Manage access control lists (ACLs).")
             {
                 AclsListCommand.Create(io), AclsChangeCommand.Allow(io), AclsChangeCommand.Deny(io), AclsChangeCommand.Remove(io),
-            }.AlsoNamed("acl", "access"),
+            }.AlsoNamed("acl"),
             new Command("security", "Set up TLS, authentication and authorization.") { SecurityInitCommand.Create(io) },
             ClusterCommands(io),
             TopCommand.Create(io),
@@ -159,7 +159,7 @@ internal static class CommandLine
         ClusterRebalanceCommand.Create(io),
         ClusterDrainCommand.Create(io),
         ClusterScaleDownCommand.Create(io),
-        ClusterDecommissionCommand.Create(io).AlsoNamed("remove"),
+        ClusterDecommissionCommand.Create(io),
     };
 
     private static Command Quotas(CliIo io) => new("quotas", "Manage client quotas.")
@@ -193,7 +193,7 @@ internal static class CommandLine
         TopicsDescribeCommand.Create(io),
         TopicsAlterCommand.Create(io),
         TopicsAddPartitionsCommand.Create(io),
-        TopicsReassignCommand.Create(io).AlsoNamed("move"),
+        TopicsReassignCommand.Create(io),
         TopicsElectCommand.Create(io),
         TopicsRepairCommand.Create(io),
         TopicsDeleteCommand.Create(io),

@@ -13,7 +13,6 @@ internal static class ForceNewQuorumCommand
         var command = new Command(
             "force-new-quorum",
             "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
-        command.Aliases.Add("go-on-without");
         command.SetAction(async (parsed, _) =>
         {
             try

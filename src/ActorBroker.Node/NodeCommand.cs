@@ -14,9 +14,12 @@ internal static class NodeCommand
         var parsed = Root(output, errors).Parse(args);
         if (parsed.Action is ParseErrorAction)
         {
-            await errors.WriteLineAsync(
-                $"actorbroker-node: {string.Join(' ', parsed.Errors.Select(error => error.Message))} --help lists all options.")
-                    .ConfigureAwait(false);
+            var problems = string.Join(' ', parsed.Errors.Select(error => error.Message));
+            var isUnknownCommand = parsed.CommandResult.Parent is null && args is [[not '-', ..], ..];
+            var advice = isUnknownCommand
+                ? $"The commands are {string.Join(", ", parsed.CommandResult.Command.Subcommands.Select(command => command.Name))}."
+                : "--help lists all options.";
+            await errors.WriteLineAsync($"actorbroker-node: {problems} {advice}").ConfigureAwait(false);
             return 1;
         }
 

@@ -61,17 +61,29 @@ public sealed class StandardNamesTests
         Assert.Contains(expected, ErrorOf(text), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("acls list", "access list")]
-    [InlineData("acl list", "access list")]
-    [InlineData("topics reassign", "topics move")]
-    [InlineData("cluster decommission", "cluster remove")]
-    [InlineData("connect offsets", "connect positions")]
-    public async Task Both_names_of_a_command_have_the_same_options(string standard, string released)
+    [InlineData("access list", "acls")]
+    [InlineData("topics move orders", "reassign")]
+    [InlineData("cluster remove 3", "decommission")]
+    [InlineData("connect positions shop", "offsets")]
+    public async Task A_nonstandard_command_is_refused_with_a_choice_that_has_the_standard_name(string command, string standard) =>
+        Assert.Matches($"is not known here: there are.* {standard}[,;]", (await CliRun.OfAsync(command.Split(' '))).FailedWith(2).Error);
+
+    [Fact]
+    public async Task The_node_program_names_its_commands_for_an_unknown_one()
     {
-        var options = await CompleteAsync(standard);
+        using var errors = new StringWriter();
+
+        Assert.NotEqual(0, await NodeCommand.RunAsync(["go-on-without"], TextWriter.Null, errors));
+        Assert.Matches("'go-on-without'.* force-new-quorum", errors.ToString());
+    }
+
+    [Fact]
+    public async Task The_singular_of_acls_has_the_same_options()
+    {
+        var options = await CompleteAsync("acl list");
 
         Assert.NotEqual(await CompleteAsync("topics"), options);
-        Assert.Equal(await CompleteAsync(released), options);
+        Assert.Equal(await CompleteAsync("acls list"), options);
 
         static async Task<string> CompleteAsync(string command) =>
             (await CliRun.WithInputAsync("", ["__complete", .. command.Split(' '), ":--"])).Ok().Output;

@@ -4,10 +4,10 @@ namespace ActorBroker.Cli.Commands;
 
 internal static class CommandActions
 {
-    /// <summary>Adds other names of a command, such as its name in an earlier release.</summary>
-    public static Command AlsoNamed(this Command command, params string[] aliases)
+    /// <summary>Adds another name that Kafka's operators try.</summary>
+    public static Command AlsoNamed(this Command command, string alias)
     {
-        Array.ForEach(aliases, command.Aliases.Add);
+        command.Aliases.Add(alias);
         return command;
     }
 

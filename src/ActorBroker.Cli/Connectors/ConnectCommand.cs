@@ -82,7 +82,7 @@ internal static class ConnectCommand
     {
         var (name, reset) = (Name(), OptionFactory.Flag("--reset", "Reset the offsets, so that everything is delivered again."));
         var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorAdmin.Set };
-        return command.AlsoNamed("positions").WithAction(io, async context =>
+        return command.WithAction(io, async context =>
         {
             if (!context.Get(reset) && context.Get(ConnectorAdmin.Set) is [_, ..])
             {

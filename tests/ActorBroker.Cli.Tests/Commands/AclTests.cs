@@ -8,16 +8,16 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     [Theory]
-    [InlineData("access deny Group:devs all --topic t")]
-    [InlineData("access deny shop all --topic a,b")]
-    [InlineData("access deny shop all --topic *-eu")]
+    [InlineData("acls deny Group:devs all --topic t")]
+    [InlineData("acls deny shop all --topic a,b")]
+    [InlineData("acls deny shop all --topic *-eu")]
     public async Task Acl_that_can_never_match_is_a_usage_error(string line) => (await RunAsync(line)).FailedWith(2);
 
     [Fact]
     public async Task Acl_on_a_cluster_without_authorization_comes_with_a_warning()
     {
-        Assert.Matches("warning: authorization is off", (await RunAsync("access deny shop all --topic t")).Ok().Error);
-        var listed = (await RunAsync("access list --user User:shop --json")).Ok();
+        Assert.Matches("warning: authorization is off", (await RunAsync("acls deny shop all --topic t")).Ok().Error);
+        var listed = (await RunAsync("acls list --user User:shop --json")).Ok();
 
         Assert.Matches("warning: authorization is off", listed.Error);
         Assert.Equal("shop", Assert.Single(listed.Json).GetProperty("user").GetString());
@@ -53,11 +53,11 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
         using var admin = new BrokerAdmin(new AdminOptions([broker.Bootstrap]));
         await admin.CreateAclsAsync([new(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, IsAllowed: false)]);
 
-        var listed = (await RunAsync($"access list --user {principal}")).Ok();
+        var listed = (await RunAsync($"acls list --user {principal}")).Ok();
 
         Assert.StartsWith(principal, listed.Lines[1], StringComparison.Ordinal);
         Assert.Matches($"{principal}.* has no effect", listed.Error);
-        (await RunAsync($"access remove {principal} all --topic t --denied")).Ok();
+        (await RunAsync($"acls remove {principal} all --topic t --denied")).Ok();
     }
 
     [Fact]

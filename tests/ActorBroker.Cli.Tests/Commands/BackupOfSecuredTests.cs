@@ -34,7 +34,7 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     {
         await Eventually.GetAsync(
             () => AsAdminAsync(_source, "consume __audit"), audit => audit.Output.Contains("night", StringComparison.Ordinal));
-        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "backup FOLDER")).Ok();
         Assert.True(OperatingSystem.IsWindows()
             || File.GetUnixFileMode(Path.Combine(Backup, "security.json")) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
@@ -52,7 +52,7 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Backup_fails_without_DescribeConfigs_on_a_topic()
     {
-        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night reader --topic orders")).Ok();
 
         var refused = (await AsNightAsync("backup FOLDER")).FailedWith(1);
 
@@ -62,11 +62,11 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Unreadable_topic_fails_the_backup_after_the_others_are_copied_and_can_be_left_out()
     {
-        (await AsAdminAsync(_source, "access allow night describe --topic orders")).Ok();
-        (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe-configs --topic orders")).Ok();
         (await AsAdminAsync(_source, "topics create payments")).Ok();
         (await AsAdminAsync(_source, "produce payments", "c\n")).Ok();
-        (await AsAdminAsync(_source, "access allow night all --topic payments")).Ok();
+        (await AsAdminAsync(_source, "acls allow night all --topic payments")).Ok();
 
         var refused = await AsNightAsync("backup FOLDER");
 
@@ -83,15 +83,15 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         var blind = await AsNightAsync("backup FOLDER");
         Assert.Equal(1, blind.ExitCode);
         Assert.Contains("error: no topic is backed up", blind.Error, StringComparison.Ordinal);
-        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
-        (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night reader --topic orders")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe-configs --topic orders")).Ok();
 
         Assert.Contains(
             "ACLs are not backed up: that needs Describe", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
         Assert.Contains(
             "needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
 
-        (await AsAdminAsync(_source, "access allow night describe --cluster")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe --cluster")).Ok();
         var described = (await AsNightAsync("backup FOLDER")).Ok();
         Assert.DoesNotContain("warning", described.Error, StringComparison.Ordinal);
         Assert.Contains("users are not backed up: that needs Alter", described.Error, StringComparison.Ordinal);
@@ -124,7 +124,7 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
     public async Task Write_permission_alone_does_not_allow_writing_to_a_topic_as_its_cluster_link()
     {
         (await AsAdminAsync(_source, "topics create linked --config link.source=seed")).Ok();
-        (await AsAdminAsync(_source, "access allow night write --topic linked")).Ok();
+        (await AsAdminAsync(_source, "acls allow night write --topic linked")).Ok();
         using var night = new BrokerAdmin(
             new AdminOptions(_source.Bootstrap) { Security = ClientConfigFile.Read(_folder["night.properties"]).Security });
 
@@ -143,8 +143,8 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "consume orders --group billing")).Ok();
         (await AsAdminAsync(_source, "backup FOLDER --topics orders,payments,old")).Ok();
         (await AsAdminAsync(_source, "topics delete old")).Ok();
-        (await AsAdminAsync(_source, "access allow night reader --topic o*")).Ok();
-        (await AsAdminAsync(_source, "access allow night describe-configs --topic o*")).Ok();
+        (await AsAdminAsync(_source, "acls allow night reader --topic o*")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe-configs --topic o*")).Ok();
 
         var pruned = await AsNightAsync("backup FOLDER --prune");
 

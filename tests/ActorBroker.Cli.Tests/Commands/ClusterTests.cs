@@ -122,7 +122,7 @@ public sealed class ClusterTests
         cluster.Loss = "1 partition restarts empty (orders-2)";
         Assert.Equal(
             "removing node 3; without it, 1 partition restarts empty (orders-2)\n",
-            (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
+            (await cluster.RunAsync("cluster decommission 3 --accept-loss")).Ok().Output);
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class ClusterTests
 
         Assert.StartsWith("cluster fake: 2 nodes", (await cluster.RunAsync("cluster describe")).Ok().Output, StringComparison.Ordinal);
         Assert.Contains(
-            "does not support partition reassignment", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error,
+            "does not support partition reassignment", (await cluster.RunAsync("topics reassign orders --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
     }
 
@@ -229,8 +229,8 @@ public sealed class ClusterTests
     }
 
     [Theory]
-    [InlineData("cluster remove 3 --wait", "removed node 3\n", false)]
-    [InlineData("cluster remove 3 --accept-loss", "removing node 3\n", true)]
+    [InlineData("cluster decommission 3 --wait", "removed node 3\n", false)]
+    [InlineData("cluster decommission 3 --accept-loss", "removing node 3\n", true)]
     public async Task A_node_that_does_not_come_back_is_removed(string line, string expected, bool mayLoseData)
     {
         await using var cluster = Orders();
@@ -245,7 +245,7 @@ public sealed class ClusterTests
         cluster.Refusal = (ErrorCode.InvalidRequest, "Without node 3, 1 partition restarts empty (orders-2)");
         Assert.Contains(
             "could not remove node 3: Without node 3, 1 partition restarts empty",
-            (await cluster.RunAsync("cluster remove 3")).FailedWith(1).Error, StringComparison.Ordinal);
+            (await cluster.RunAsync("cluster decommission 3")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -265,7 +265,7 @@ public sealed class ClusterTests
     public async Task Reassigning_a_topic_skips_partitions_that_are_already_in_place()
     {
         await using var cluster = Orders();
-        Assert.Equal("moving to node 1: orders-1, orders-2\n", (await cluster.RunAsync("topics move orders --to 1")).Ok().Output);
+        Assert.Equal("moving to node 1: orders-1, orders-2\n", (await cluster.RunAsync("topics reassign orders --to 1")).Ok().Output);
         Assert.Equal([("orders", 1), ("orders", 2)], cluster.Reassignments.Keys.Order());
     }
 
@@ -273,9 +273,9 @@ public sealed class ClusterTests
     public async Task Reassignment_of_one_partition_can_be_awaited()
     {
         await using var cluster = Orders();
-        Assert.Equal("moved to node 2: orders-0\n", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).Ok().Output);
+        Assert.Equal("moved to node 2: orders-0\n", (await cluster.RunAsync("topics reassign orders-0 --to 2 --wait")).Ok().Output);
         Assert.Equal(2, cluster.Partitions[("orders", 0)]);
-        Assert.Equal("all of it is on node 2 already\n", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).Ok().Output);
+        Assert.Equal("all of it is on node 2 already\n", (await cluster.RunAsync("topics reassign orders-0 --to 2 --wait")).Ok().Output);
     }
 
     [Fact]
@@ -288,12 +288,12 @@ public sealed class ClusterTests
         Assert.Equal([[-1, -1], [-1, -1], [-1, -1]], cluster.Replicated.Values);
 
         Assert.Contains(
-            "orders-0 has 2 replicas, and --to names 1 node", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error,
+            "orders-0 has 2 replicas, and --to names 1 node", (await cluster.RunAsync("topics reassign orders --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
-        Assert.Equal("moved to nodes 2, 1: orders-0\n", (await cluster.RunAsync("topics move orders-0 --to 2,1 --wait")).Ok().Output);
+        Assert.Equal("moved to nodes 2, 1: orders-0\n", (await cluster.RunAsync("topics reassign orders-0 --to 2,1 --wait")).Ok().Output);
         Assert.Equal([2, 1], cluster.Replicated[("orders", 0)]);
         Assert.Contains(
-            "--to 1,x is not a node ID", (await cluster.RunAsync("topics move orders --to 1,x")).FailedWith(2).Error,
+            "--to 1,x is not a node ID", (await cluster.RunAsync("topics reassign orders --to 1,x")).FailedWith(2).Error,
             StringComparison.Ordinal);
     }
 
@@ -310,7 +310,7 @@ public sealed class ClusterTests
     public async Task Topic_name_takes_precedence_over_a_partition_name()
     {
         await using var cluster = Orders();
-        var json = (await cluster.RunAsync("topics move orders-1 --to 1 --json")).Ok().Json.Single();
+        var json = (await cluster.RunAsync("topics reassign orders-1 --to 1 --json")).Ok().Json.Single();
         Assert.Equal(
             ("orders-1", "[0]", 1),
             (json.GetProperty("topic").GetString(), json.GetProperty("partitions").ToString(), json.GetProperty("to").GetInt32()));
@@ -322,17 +322,18 @@ public sealed class ClusterTests
         await using var cluster = Orders();
         Assert.Equal(
             "all of it is on node 2 already; for partition 1 of topic orders say `orders --partition 1`\n",
-            (await cluster.RunAsync("topics move orders-1 --to 2")).Ok().Output);
-        Assert.Equal("moving to node 3: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --to 3")).Ok().Output);
+            (await cluster.RunAsync("topics reassign orders-1 --to 2")).Ok().Output);
+        Assert.Equal("moving to node 3: orders-1\n", (await cluster.RunAsync("topics reassign orders --partition 1 --to 3")).Ok().Output);
         Assert.Equal([("orders", 1)], cluster.Reassignments.Keys);
         Assert.Equal(
             "returned to automatic placement: orders-1\n",
-            (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
+            (await cluster.RunAsync("topics reassign orders --partition 1 --cancel")).Ok().Output);
         Assert.Contains(
             "'orders-1' has no partition 1: it has 1",
-            (await cluster.RunAsync("topics move orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+            (await cluster.RunAsync("topics reassign orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains(
-            "topic 'orders-2' does not exist", (await cluster.RunAsync("topics move orders-2 --partition 1 --to 1")).FailedWith(1).Error,
+            "topic 'orders-2' does not exist",
+            (await cluster.RunAsync("topics reassign orders-2 --partition 1 --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
     }
 
@@ -342,7 +343,7 @@ public sealed class ClusterTests
         await using var cluster = Orders();
         cluster.LosesReassignments = true;
         Assert.Contains(
-            "not moved to node 2: orders-0", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).FailedWith(1).Error,
+            "not moved to node 2: orders-0", (await cluster.RunAsync("topics reassign orders-0 --to 2 --wait")).FailedWith(1).Error,
             StringComparison.Ordinal);
     }
 
@@ -351,10 +352,12 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Reassignments[("orders", 2)] = 1;
-        Assert.Equal("returned to automatic placement: orders-2\n", (await cluster.RunAsync("topics move orders --cancel")).Ok().Output);
+        Assert.Equal(
+            "returned to automatic placement: orders-2\n", (await cluster.RunAsync("topics reassign orders --cancel")).Ok().Output);
         Assert.Empty(cluster.Reassignments);
         Assert.Contains(
-            "topic 'orders' has no reassignment in progress", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error,
+            "topic 'orders' has no reassignment in progress",
+            (await cluster.RunAsync("topics reassign orders --cancel")).FailedWith(1).Error,
             StringComparison.Ordinal);
     }
 
@@ -363,18 +366,18 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         Assert.Contains(
-            "topic 'nowhere' does not exist", (await cluster.RunAsync("topics move nowhere --to 1")).FailedWith(1).Error,
+            "topic 'nowhere' does not exist", (await cluster.RunAsync("topics reassign nowhere --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
         Assert.Contains(
-            "'nowhere-3' does not exist", (await cluster.RunAsync("topics move nowhere-3 --to 1")).FailedWith(1).Error,
+            "'nowhere-3' does not exist", (await cluster.RunAsync("topics reassign nowhere-3 --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
         Assert.Contains(
-            "'orders' has no partition 9", (await cluster.RunAsync("topics move orders-9 --to 1")).FailedWith(1).Error,
+            "'orders' has no partition 9", (await cluster.RunAsync("topics reassign orders-9 --to 1")).FailedWith(1).Error,
             StringComparison.Ordinal);
         cluster.Refusal = (ErrorCode.InvalidReplicaAssignment, "there is no node 7");
         Assert.Contains(
             "orders-0 was not started, nor that of orders-1, orders-2: there is no node 7",
-            (await cluster.RunAsync("topics move orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
+            (await cluster.RunAsync("topics reassign orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     private static FakeCluster Orders() =>

@@ -50,10 +50,10 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains(
             "TOPIC_AUTHORIZATION_FAILED", (await RunAsync(shop, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);
 
-        (await RunAsync(administrator, "", "access", "allow", "shop", "writer", "--topic", "ord*")).Ok();
+        (await RunAsync(administrator, "", "acls", "allow", "shop", "writer", "--topic", "ord*")).Ok();
         (await RunAsync(shop, "1\n", "produce", "orders")).Ok();
         (await RunAsync(administrator, "reader\n", "users", "set", "reader")).Ok();
-        (await RunAsync(administrator, "", "access", "allow", "reader", "reader", "--topic", "orders")).Ok();
+        (await RunAsync(administrator, "", "acls", "allow", "reader", "reader", "--topic", "orders")).Ok();
         var reader = Write("reader", "reader", administrator, "reader");
         // A user who may not write fails at once, without retries.
         Assert.Contains(
@@ -64,18 +64,18 @@ public sealed class SecurityTests : IDisposable
         var connectors = (await RunAsync(reader, "", "connect", "status")).FailedWith(1);
         Assert.Contains("Alter on the cluster", connectors.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("error: ", (await RunAsync(reader, "", "doctor")).Error, StringComparison.Ordinal);
-        (await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "orders")).Ok();
+        (await RunAsync(administrator, "", "acls", "allow", "shop", "read", "--topic", "orders")).Ok();
         Assert.Equal("1", (await RunAsync(shop, "", "consume", "orders")).Ok().Output.Trim());
-        Assert.Equal(2, (await RunAsync(administrator, "", "access", "list", "--user", "shop", "--json")).Ok().Json.Count);
+        Assert.Equal(2, (await RunAsync(administrator, "", "acls", "list", "--user", "shop", "--json")).Ok().Json.Count);
 
-        (await RunAsync(administrator, "", "access", "deny", "User:shop", "all", "--topic", "orders")).Ok();
+        (await RunAsync(administrator, "", "acls", "deny", "User:shop", "all", "--topic", "orders")).Ok();
         Assert.NotEqual(0, (await RunAsync(shop, "1\n", "produce", "orders")).ExitCode);
-        (await RunAsync(administrator, "", "access", "remove", "shop", "all", "--topic", "orders", "--denied")).Ok();
+        (await RunAsync(administrator, "", "acls", "remove", "shop", "all", "--topic", "orders", "--denied")).Ok();
         (await RunAsync(shop, "1\n", "produce", "orders")).Ok();
-        Assert.Empty((await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "t")).Ok().Error);
+        Assert.Empty((await RunAsync(administrator, "", "acls", "allow", "shop", "read", "--topic", "t")).Ok().Error);
         Assert.Matches(
-            "no SCRAM user shpo", (await RunAsync(administrator, "", "access", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
-        Assert.Matches("is a super-user", (await RunAsync(administrator, "", "access", "deny", "admin", "all", "--topic", "t")).Ok().Error);
+            "no SCRAM user shpo", (await RunAsync(administrator, "", "acls", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
+        Assert.Matches("is a super-user", (await RunAsync(administrator, "", "acls", "deny", "admin", "all", "--topic", "t")).Ok().Error);
         (await RunAsync(administrator, "", "users", "remove", "User:shop")).Ok();
         Assert.Contains(
             "wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
@@ -114,9 +114,9 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains(
             "is not empty", (await CliRun.OfAsync("security", "init", _folder["closed"])).FailedWith(1).Error, StringComparison.Ordinal);
         (await CliRun.OfAsync("security", "init", _folder["other"], "--node", "a.example.com:9092")).FailedWith(2);
-        (await CliRun.OfAsync("access", "allow", "shop", "writer")).FailedWith(2);
-        (await CliRun.OfAsync("access", "allow", "shop", "fly", "--topic", "t")).FailedWith(2);
-        (await CliRun.OfAsync("access", "allow", "shop", "writer", "--group", "g")).FailedWith(2);
+        (await CliRun.OfAsync("acls", "allow", "shop", "writer")).FailedWith(2);
+        (await CliRun.OfAsync("acls", "allow", "shop", "fly", "--topic", "t")).FailedWith(2);
+        (await CliRun.OfAsync("acls", "allow", "shop", "writer", "--group", "g")).FailedWith(2);
         File.WriteAllText(_folder["bad"], "sasl.password secret\n");
         Assert.DoesNotContain(
             "secret", (await CliRun.OfAsync("topics", "list", "-F", _folder["bad"])).FailedWith(1).Error, StringComparison.Ordinal);

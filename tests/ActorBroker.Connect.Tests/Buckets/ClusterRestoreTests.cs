@@ -198,7 +198,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         await ShowsAsync("groups describe workers", @"orders\s+0\s+1\s");
         await ShowsAsync("topics describe orders", "max.message.bytes.*123456");
         await ShowsAsync("users list", "alice");
-        await ShowsAsync("access list", "orders");
+        await ShowsAsync("acls list", "orders");
         await ShowsAsync("quotas list", "producer_byte_rate");
         Assert.Matches("\"id\":2", await RegisterAsync(node, "other-value", "long"));
         Assert.Matches("\"id\":1", await RegisterAsync(node, "orders-value", "string"));
@@ -221,7 +221,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         await harness.RunAsync(node, "groups reset-offsets workers --topic orders --to 1 --share --execute");
         await harness.RunAsync(node, "groups reset-offsets warm --topic cache --to end --execute");
         await harness.RunAsync(node, "users set alice", "a long password");
-        await harness.RunAsync(node, "access allow alice reader --topic orders");
+        await harness.RunAsync(node, "acls allow alice reader --topic orders");
         await harness.RunAsync(node, "quotas set user=alice producer_byte_rate=1000000");
         await harness.UploadedAsync("orders", 0, 3);
         var change = Convert.ToBase64String(Encoding.UTF8.GetBytes(RegistryState.ChangeKey))[..8];

@@ -208,8 +208,8 @@ public sealed class WorkerTests
             "is left as it was: the setting cuont is unknown",
             (await RunAsync("resume", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
         (await RunAsync("resume", "counter", "--set", "count=3")).Ok();
-        Assert.Equal("""{"of":"next","position":"3"}""", (await RunAsync("positions", "counter", "--json")).Ok().Lines.Single());
-        (await RunAsync("positions", "counter", "--reset", "--set", "count=1")).Ok();
+        Assert.Equal("""{"of":"next","position":"3"}""", (await RunAsync("offsets", "counter", "--json")).Ok().Lines.Single());
+        (await RunAsync("offsets", "counter", "--reset", "--set", "count=1")).Ok();
         Assert.Equal(
             """{"n":0}{"n":1}{"n":2}{"n":0}""", string.Concat((await harness.ReadAsync("all-t", 4)).Select(record => record.Value)));
         Assert.Contains(
