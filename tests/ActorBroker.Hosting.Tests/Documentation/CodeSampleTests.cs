@@ -19,8 +19,7 @@ public sealed class CodeSampleTests
     [Fact]
     public void Samples_compile()
     {
-        // The sample in testing.md is skipped: it is a complete file from the client tests, and is compiled and run there.
-        var samples = Markdown.CodeBlocks("csharp").Where(block => !block.Code.Contains("class OrdersTests", StringComparison.Ordinal));
+        var samples = Markdown.CodeBlocks("csharp").Where(block => !IsWholeFile(block.Code));
 
         var errors = Compile(samples);
 
@@ -28,10 +27,26 @@ public sealed class CodeSampleTests
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
 
+    /// <summary>The client tests run that file, but they see internal types.</summary>
+    [Fact]
+    public void The_sample_that_is_a_whole_file_compiles()
+    {
+        const string ImplicitUsings = "global using System; global using System.Threading.Tasks; global using Xunit;";
+        var sample = Assert.Single(Markdown.CodeBlocks("csharp"), block => IsWholeFile(block.Code));
+
+        Assert.Empty(ErrorsOf([sample.Code, ImplicitUsings]));
+    }
+
+    [Fact]
+    public void A_sample_cannot_use_an_internal_type() =>
+        Assert.Contains("CS0122", Assert.Single(Compile([("page.md", 1, "_ = typeof(BrokerSettings);")])), StringComparison.Ordinal);
+
     [Fact]
     public void A_broken_sample_is_reported_with_its_page_and_line() =>
         Assert.StartsWith(
             "page.md(8,", Assert.Single(Compile([("page.md", 7, "using Akka;\nclient.Missing();")])), StringComparison.Ordinal);
+
+    private static bool IsWholeFile(string code) => code.Contains("\nnamespace ", StringComparison.Ordinal);
 
     private static string[] Compile(IEnumerable<(string Page, int Line, string Code)> samples)
     {
@@ -44,6 +59,11 @@ public sealed class CodeSampleTests
             {{Regex.Replace(sample.Code, Import, "")}}
             } }
             """).Append(Repository.Read("tests/ActorBroker.Hosting.Tests/Documentation/SampleContext.txt").Text);
+        return ErrorsOf(sources);
+    }
+
+    private static string[] ErrorsOf(IEnumerable<string> sources)
+    {
         var compilation = CSharpCompilation.Create(
             "Manual", sources.Select(source => CSharpSyntaxTree.ParseText(source)), References, new(OutputKind.DynamicallyLinkedLibrary));
         return [.. compilation.GetDiagnostics().Where(each => each.Severity == DiagnosticSeverity.Error).Select(each => each.ToString())];
