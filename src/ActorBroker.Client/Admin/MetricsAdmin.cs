@@ -4,8 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Node metrics for <see cref="BrokerAdmin"/>. In the names of types and fields, "figures" are metrics, and "positions" are
-/// committed offsets.</summary>
+/// <summary>Node metrics for <see cref="BrokerAdmin"/>. In the names of fields, "positions" are committed offsets.</summary>
 internal static class MetricsAdmin
 {
     /// <summary>The start of the year 10000, which <see cref="DateTimeOffset"/> cannot hold.</summary>
