@@ -5,7 +5,7 @@ public sealed class RaftOptionsTests
     [Fact]
     public void Defaults_are_valid() => new RaftOptions().Verify();
 
-    internal static TheoryData<RaftOptions, string> InvalidOptions => new()
+    public static IEnumerable<object[]> InvalidOptions => new TheoryData<RaftOptions, string>
     {
         { new RaftOptions { HeartbeatTicks = 0 }, "heartbeats" },
         { new RaftOptions { HeartbeatTicks = 5 }, "loss of a heartbeat" },

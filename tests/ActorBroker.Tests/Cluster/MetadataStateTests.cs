@@ -72,7 +72,7 @@ public sealed class MetadataStateTests
         }
     }
 
-    internal static TheoryData<string, IMetadataEvent> InapplicableEvents()
+    public static IEnumerable<object[]> InapplicableEvents()
     {
         var (known, unknown) = (Id(1), Id(9));
         return new TheoryData<string, IMetadataEvent>

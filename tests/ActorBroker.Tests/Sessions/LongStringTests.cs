@@ -12,7 +12,7 @@ public sealed class LongStringTests : KafkaKit
 {
     private static readonly string TooLong = new('z', 40_000);
 
-    internal static TheoryData<IRequest, short> Requests => new()
+    public static IEnumerable<object[]> Requests => new TheoryData<IRequest, short>
     {
         { new InitProducerIdRequest { TransactionalId = TooLong }, 4 },
         { new AddOffsetsToTxnRequest { TransactionalId = "t", GroupId = TooLong }, 3 },
