@@ -100,7 +100,11 @@ public sealed class StrictTests(StreamNode node) : IClassFixture<StreamNode>
         _ = app.Client.StrictCommittableSource(Group($"{topic}-stuck"), topic)
             .RunForeach(_ => Interlocked.Increment(ref seen), app.Materializer);
         _ = app.Client.StrictPartitionedSource(Group($"{topic}-narrow"), topic).MergeMany(1, partition => partition.Records)
-            .RunForeach(_ => Interlocked.Increment(ref seen), app.Materializer);
+            .RunForeach(each =>
+            {
+                each.Offset.Skip();    // a source reports one problem, and that must not be a stuck record
+                Interlocked.Increment(ref seen);
+            }, app.Materializer);
         await Eventually.TrueAsync(() => seen == 15);
         Assert.Empty(app.Warnings);
 
