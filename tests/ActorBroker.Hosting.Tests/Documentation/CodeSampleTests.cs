@@ -10,6 +10,9 @@ namespace ActorBroker.Hosting.Tests.Documentation;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class CodeSampleTests
 {
+    /// <summary>For contributors, so its sample uses internal types.</summary>
+    private const string LogReadme = "src/ActorBroker.Log/README.md";
+
     private static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
@@ -19,7 +22,7 @@ public sealed class CodeSampleTests
     [Fact]
     public void Samples_compile()
     {
-        var samples = Markdown.CodeBlocks("csharp").Where(block => !IsWholeFile(block.Code));
+        var samples = Markdown.CodeBlocks("csharp").Where(block => !IsWholeFile(block.Code) && block.Page != LogReadme);
 
         var errors = Compile(samples);
 
@@ -38,6 +41,14 @@ public sealed class CodeSampleTests
     }
 
     [Fact]
+    public void The_sample_of_the_log_compiles_in_a_project_that_sees_its_internals()
+    {
+        var sample = Assert.Single(Markdown.CodeBlocks("csharp"), block => block.Page == LogReadme);
+
+        Assert.Empty(Compile([sample], assembly: "ActorBroker.Hosting.Tests"));
+    }
+
+    [Fact]
     public void A_sample_cannot_use_an_internal_type() =>
         Assert.Contains("CS0122", Assert.Single(Compile([("page.md", 1, "_ = typeof(BrokerSettings);")])), StringComparison.Ordinal);
 
@@ -48,7 +59,7 @@ public sealed class CodeSampleTests
 
     private static bool IsWholeFile(string code) => code.Contains("\nnamespace ", StringComparison.Ordinal);
 
-    private static string[] Compile(IEnumerable<(string Page, int Line, string Code)> samples)
+    private static string[] Compile(IEnumerable<(string Page, int Line, string Code)> samples, string assembly = "Manual")
     {
         const string Import = @"(?m)^using [\w.]+;";
         var sources = samples.Select((sample, index) => $$"""
@@ -59,13 +70,13 @@ public sealed class CodeSampleTests
             {{Regex.Replace(sample.Code, Import, "")}}
             } }
             """).Append(Repository.Read("tests/ActorBroker.Hosting.Tests/Documentation/SampleContext.txt").Text);
-        return ErrorsOf(sources);
+        return ErrorsOf(sources, assembly);
     }
 
-    private static string[] ErrorsOf(IEnumerable<string> sources)
+    private static string[] ErrorsOf(IEnumerable<string> sources, string assembly = "Manual")
     {
         var compilation = CSharpCompilation.Create(
-            "Manual", sources.Select(source => CSharpSyntaxTree.ParseText(source)), References, new(OutputKind.DynamicallyLinkedLibrary));
+            assembly, sources.Select(source => CSharpSyntaxTree.ParseText(source)), References, new(OutputKind.DynamicallyLinkedLibrary));
         return [.. compilation.GetDiagnostics().Where(each => each.Severity == DiagnosticSeverity.Error).Select(each => each.ToString())];
     }
 }
