@@ -138,18 +138,22 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     }
 
     /// <summary>Rejects a request from a stale epoch, so that its sender learns the current one.</summary>
-    public void RejectStale(RaftMessage message)
+    public Handled RejectStale(RaftMessage message)
     {
         switch (message)
         {
             case AppendRequest append:
                 Reject(append, append.FromOffset);
-                break;
+                return Handled.Yes;
             case InstallRequest install:
                 Reject(install, install.StartOffset);
-                break;
-            default:
-                break;    // a stale response or TimeoutNow needs no reply
+                return Handled.Yes;
+            case AppendResponse or VoteResponse or TimeoutNow:
+                return Handled.Yes;    // these need no reply
+            case VoteRequest:
+                throw new InvariantException("a vote request is answered by the election, whatever its epoch");
+            case null:
+                throw new ArgumentNullException(nameof(message));
         }
     }
 

@@ -480,27 +480,31 @@ internal sealed class RaftCore
         }
     }
 
-    private void StepInEpoch(RaftMessage message)
+    private Handled StepInEpoch(RaftMessage message)
     {
         switch (message)
         {
             case AppendRequest append:
                 _follower.OnAppend(append);
-                break;
+                return Handled.Yes;
             case InstallRequest install:
                 _follower.OnInstall(install);
-                break;
+                return Handled.Yes;
             case AppendResponse response when Role == RaftRole.Leader:
                 Leadership.OnResponse(response);
-                break;
+                return Handled.Yes;
             case VoteResponse response when _election.OnResponse(response):
                 Leadership.Begin();
-                break;
+                return Handled.Yes;
             case TimeoutNow now when Role == RaftRole.Follower && Leader == now.From:
                 OnTimeoutNow(now);
-                break;
-            default:
-                break;    // a stale response
+                return Handled.Yes;
+            case AppendResponse or VoteResponse or TimeoutNow:
+                return Handled.Yes;    // stale, or a vote that decides nothing
+            case VoteRequest:
+                throw new InvariantException("a vote request is answered before its epoch is followed");
+            case null:
+                throw new ArgumentNullException(nameof(message));
         }
     }
 

@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace ActorBroker.Raft;
 
 /// <summary>An action that the caller must execute for the core. Effects are executed one at a time, in order.</summary>
-internal abstract record RaftEffect;
+internal closed record RaftEffect;
 
 /// <summary>Make this state durable before the next effect starts.</summary>
 internal sealed record PersistHardState(HardState State) : RaftEffect;

@@ -5,7 +5,7 @@ namespace ActorBroker.Raft;
 /// <summary>A message between replicas. It may be lost, duplicated, delayed or reordered, but must not be altered.</summary>
 /// <remarks>Log positions in messages are Raft indexes. They equal offsets only in a log without <see cref="ControlEntries"/>.</remarks>
 /// <param name="Epoch">The sender's current epoch (term, in the paper).</param>
-internal abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
+internal closed record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
 /// <summary>RequestVote in the paper: a candidate requests a vote or a pre-vote. The reply is a <see cref="VoteResponse"/>, which denies
 /// the vote while the receiver is in contact with its leader.</summary>

@@ -1,7 +1,7 @@
 namespace ActorBroker.Backup;
 
 /// <summary>A file or folder of a backup, on a disk or in an object store. Its text is its path or URL.</summary>
-internal abstract record BackupPath
+internal closed record BackupPath
 {
     public abstract string Name { get; }
 

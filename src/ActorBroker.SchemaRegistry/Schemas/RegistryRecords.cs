@@ -19,7 +19,7 @@ internal sealed record SubjectVersion(string Subject, int Version, int Id, bool 
 [JsonDerivedType(typeof(VersionAdded), "added")]
 [JsonDerivedType(typeof(VersionsDeleted), "deleted")]
 [JsonDerivedType(typeof(LevelSet), "level")]
-internal abstract record RegistryChange
+internal closed record RegistryChange
 {
     /// <summary>The number of changes that the writer had read. Of several changes with the same number, the first in the topic
     /// wins.</summary>

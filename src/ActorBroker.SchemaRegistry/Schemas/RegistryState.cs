@@ -132,7 +132,6 @@ internal sealed record RegistryState
             },
             VersionsDeleted deleted => deleted.IsPermanent ? PermanentlyDeleted(deleted) : SoftDeleted(deleted),
             LevelSet set => Configured(set.Subject ?? "", set),
-            _ => this,
         };
         return changed with { History = History.Add(token) };
     }

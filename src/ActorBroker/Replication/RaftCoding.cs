@@ -43,6 +43,12 @@ internal static class RaftCoding
             ToIncarnation = message.To.Incarnation,
             Epoch = message.Epoch,
         };
+        SetBody(wire, message);
+        wire.Write(writer, Version);
+    }
+
+    private static Handled SetBody(Wire wire, RaftMessage message)
+    {
         switch (message)
         {
             case VoteRequest m:
@@ -54,7 +60,7 @@ internal static class RaftCoding
                     IsPreVote = m.IsPreVote,
                     IsTransfer = m.IsTransfer,
                 };
-                break;
+                return Handled.Yes;
             case VoteResponse m:
                 wire.VoteResponse = new()
                 {
@@ -64,7 +70,7 @@ internal static class RaftCoding
                     MayLackTail = m.MayLackTail,
                     LossEpoch = m.LossEpoch,
                 };
-                break;
+                return Handled.Yes;
             case AppendRequest m:
                 foreach (var membership in m.Memberships)
                 {
@@ -74,7 +80,7 @@ internal static class RaftCoding
                 wire.AppendRequest = ToWire(m);
                 wire.ControlsBefore = m.ControlsBefore;
                 wire.Controls.AddRange(m.Controls.AsSpan());
-                break;
+                return Handled.Yes;
             case InstallRequest m:
                 wire.Memberships = [ToWire(m.Membership)];
                 wire.ControlsBefore = m.ControlsBefore;
@@ -85,18 +91,16 @@ internal static class RaftCoding
                     SentAt = m.SentAt,
                     LossEpoch = m.LossEpoch,
                 };
-                break;
+                return Handled.Yes;
             case AppendResponse m:
                 wire.AppendResponse = ToWire(m);
-                break;
+                return Handled.Yes;
             case TimeoutNow m:
                 wire.TimeoutNow = new() { Commit = m.Commit };
-                break;
-            default:
-                throw new InvariantException($"Raft message {message.GetType().Name} is known");
+                return Handled.Yes;
+            case null:
+                throw new ArgumentNullException(nameof(message));
         }
-
-        wire.Write(writer, Version);
     }
 
     /// <summary>Reads through the generated class, and does not check the message's values.</summary>
@@ -147,7 +151,7 @@ internal static class RaftCoding
             && (m.Memberships.IsEmpty || HasValidMemberships(m)),
         InstallRequest m => m.StartOffset > 0 && m.Epochs.Length > 0 && m.Membership.Offset < m.StartOffset
             && m.ControlsBefore >= 0 && m.ControlsBefore < m.StartOffset,
-        _ => true,
+        VoteResponse or AppendResponse or TimeoutNow => true,
     };
 
     private static bool HasValidControls(AppendRequest request)

@@ -425,65 +425,66 @@ internal sealed class ReplicatedLog
         }
     }
 
-    private void ExecuteEffects(RaftEffect effect)
+    private Handled ExecuteEffects(RaftEffect effect)
     {
         switch (effect)
         {
             case PersistHardState persist:
                 _isPersisting = true;
                 _host.Persist(persist.State);
-                break;
+                return Handled.Yes;
             case Send send:
                 _host.Send(send.Message, null);
-                break;
+                return Handled.Yes;
             case SendEntries send:
                 _read!.Remove(send.ReadId, out var records);
                 _host.Send(send.Message, records);
-                break;
+                return Handled.Yes;
             case ReadEntries read:
                 Read(read);
-                break;
+                return Handled.Yes;
             case AppendProposed append:
                 WriteStaged();
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
-                break;
+                return Handled.Yes;
             case AppendControl control:
                 Append(ControlBatch(control.Membership), control.Offset, control.Epoch);
                 FlushMembership(control.Membership is not null);
-                break;
+                return Handled.Yes;
             case AppendReceived append:
                 AppendReceived(append.FromOffset);
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
                 FlushMembership(append.BringsMembership);
-                break;
+                return Handled.Yes;
             case FlushLog:
                 FlushMembership(true);
-                break;
+                return Handled.Yes;
             case TruncateLog truncate:
                 _flushGeneration++;
                 Truncate(new Offset(truncate.EndOffset));
-                break;
-
+                return Handled.Yes;
             case StartOver over:
                 _host.ResetLog(over.Leader, over.StartOffset, over.Epochs[^1].Epoch);
-                break;
+                return Handled.Yes;
             case CommitMoved moved:
                 UpdateHighWatermark(moved.Commit);
                 _host.Committed(moved.Commit);
-                break;
+                return Handled.Yes;
             case CommitForgotten:
                 _forgottenCommit = Offset.Max(_forgottenCommit, _log.Offsets.HighWatermark);
                 _log.Offsets.ForgetCommitted();
-                break;
+                return Handled.Yes;
             case RoleChanged changed:
                 ForgetReads();
                 _host.RoleChanged(changed.Role, changed.Epoch, changed.Leader);
-                break;
+                return Handled.Yes;
             case SafetyViolated violated:
                 _host.SafetyViolated(violated.What);
-                break;
-            default:
-                break;    // no host needs the other effects: membership, leader's log start, failed transfer
+                return Handled.Yes;
+            case MembershipChanged or LeaderStartMoved or TransferAborted:
+                return Handled.Yes;    // no host needs these
+            case null:
+                throw new ArgumentNullException(nameof(effect));
         }
     }
 

@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace ActorBroker.Scrubbing;
 
 /// <summary>What the scrubber does next for a replica.</summary>
-internal abstract record ScrubStep
+internal closed record ScrubStep
 {
     /// <summary>Continues when the rate allows it.</summary>
     public sealed record Continue(long BytesChecked = 0) : ScrubStep

@@ -25,6 +25,5 @@ internal static class MessageText
             $"epoch {response.Epoch}: {response.Outcome} at {response.RequestOffset}, durable to "
                 + $"{response.EndOffset}{(response.IsQuiesced ? ", quiet" : "")}",
         TimeoutNow now => $"epoch {now.Epoch}: stand now, all is committed to {now.Commit}",
-        _ => message.ToString(),
     };
 }

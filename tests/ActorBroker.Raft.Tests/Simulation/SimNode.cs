@@ -300,7 +300,7 @@ internal sealed class SimNode
         }
     }
 
-    private void Execute(RaftCore core, RaftEffect effect)
+    private Handled Execute(RaftCore core, RaftEffect effect)
     {
         switch (effect)
         {
@@ -311,62 +311,65 @@ internal sealed class SimNode
                     _mayLackTail = false;
                 }
 
-                break;
+                return Handled.Yes;
             case Send send:
                 _world.Send(send.Message, []);
-                break;
+                return Handled.Yes;
             case SendEntries send:
                 SendRead(send);
-                break;
+                return Handled.Yes;
             case ReadEntries read:
                 Read(core, read);
-                break;
+                return Handled.Yes;
             case AppendProposed append:
                 Checker.Require(append.Epoch == _proposedEpoch, this, $"proposal of epoch {_proposedEpoch} appended as {append.Epoch}");
                 AppendOwn(core, append.BaseOffset, append.EndOffset, append.Epoch, sign: 1);
-                break;
+                return Handled.Yes;
             case FlushLog when _world.AcknowledgesUnflushed:
                 Log.FsyncTo(Log.End);
-                break;
+                return Handled.Yes;
             case AppendControl control:
                 AppendControl(core, control);
-                break;
+                return Handled.Yes;
             case AppendReceived received:
                 AppendReceived(core, received);
-                break;
+                return Handled.Yes;
             case TruncateLog truncate:
                 _world.Trace($"{Id} cuts off at {truncate.EndOffset}");
                 Checker.Truncated(this, truncate.EndOffset);
                 Log.TruncateTo(truncate.EndOffset);
-                break;
-
+                return Handled.Yes;
             case StartOver over:
                 _world.Trace($"{Id} starts over at {over.StartOffset}");
                 _world.Checker.ResetsLog(this, over.StartOffset);
                 _world.After(_world.Random.Next(1, _world.HaveFaultsEnded ? 600 : 4000), this, node => node.FinishLogReset(over));
-                break;
+                return Handled.Yes;
             case CommitForgotten forgotten:
                 _world.Trace($"{Id} forgets what was committed from {forgotten.Commit} on");
                 CommitSeen = forgotten.Commit;
-                break;
+                return Handled.Yes;
             case CommitMoved moved:
                 OnCommitMoved(moved);
-                break;
+                return Handled.Yes;
             case RoleChanged changed:
                 OnRoleChanged(changed);
-                break;
+                return Handled.Yes;
             case LeaderStartMoved moved when _world.FollowsLogStart:
                 Log.DeleteBefore(moved.StartOffset);
                 core.LogStartMoved(moved.StartOffset);
-                break;
+                return Handled.Yes;
             case SafetyViolated violated:
                 throw new GuaranteeViolatedException(violated.What);
             case TransferAborted aborted:
                 _world.Trace($"{Id} gives up handing over to {aborted.Target}");
-                break;
+                return Handled.Yes;
             case MembershipChanged changed:
                 _world.Trace($"{Id} is in group {changed.InForce.Membership}, from record {changed.InForce.Offset}");
-                break;
+                return Handled.Yes;
+            case FlushLog or LeaderStartMoved:
+                return Handled.Yes;
+            case null:
+                throw new ArgumentNullException(nameof(effect));
         }
     }
 

@@ -194,7 +194,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         ScheduleHeartbeat(Pause());
     }
 
-    private void Execute(GroupEffect effect)
+    private Handled Execute(GroupEffect effect)
     {
         if (_membership.State is ConsumerMemberState.Member or ConsumerMemberState.Revoking)
         {
@@ -205,20 +205,24 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         {
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost) { Only = revoke.Only });
-                break;
+                return Handled.Yes;
             case GroupEffect.Assign assign:
                 _logging.Debug(
                     "Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, Identity));
-                break;
+                return Handled.Yes;
             case GroupEffect.BecomeClassic:
                 Context.Parent.Tell(new ClassicGroupNeeded(_topics));
-                break;
+                return Handled.Yes;
             case GroupEffect.Fail fail:
                 Context.Parent.Tell(new GroupFailed(fail.Error));
-                break;
-            default:
-                break;
+                return Handled.Yes;
+            case GroupEffect.Nothing:
+                return Handled.Yes;
+            case GroupEffect.Send or GroupEffect.FindTopics or GroupEffect.JoinLater:
+                throw new InvariantException($"only a classic membership has the effect {effect}");
+            case null:
+                throw new ArgumentNullException(nameof(effect));
         }
     }
 

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>An action that the group member must execute.</summary>
-internal abstract record GroupEffect
+internal closed record GroupEffect
 {
     public sealed record Nothing : GroupEffect
     {

@@ -58,25 +58,25 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PostStop() => _ended.Cancel();
 
-    private void Execute(GroupEffect effect)
+    private Handled Execute(GroupEffect effect)
     {
         switch (effect)
         {
             case GroupEffect.Send { Request: JoinGroup join }:
                 Ask<GroupJoined>(join, _settings.RebalanceTimeout + _cluster.Settings.RequestTimeout);
-                break;
+                return Handled.Yes;
             case GroupEffect.Send { Request: SyncGroup sync }:
                 Ask<GroupSynced>(sync, _settings.RebalanceTimeout + _cluster.Settings.RequestTimeout);
-                break;
+                return Handled.Yes;
             case GroupEffect.Send { Request: HeartbeatGroup heartbeat }:
                 SendHeartbeat(heartbeat);
-                break;
+                return Handled.Yes;
             case GroupEffect.FindTopics:
                 RefreshTopics(_cluster.View.Number);
-                break;
+                return Handled.Yes;
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost));
-                break;
+                return Handled.Yes;
             case GroupEffect.Assign assign:
                 (_lastResponseAt, _pause) = (Now, TimeSpan.Zero);
                 _logging.Debug(
@@ -84,16 +84,20 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
                     assign.Partitions.Length);
                 Context.Parent.Tell(
                     new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
-                break;
+                return Handled.Yes;
             case GroupEffect.JoinLater:
                 _pause = _cluster.Settings.MetadataBackoff.After(_pause);
                 Timers.StartSingleTimer(new JoinTick(), new JoinTick(), _pause);
-                break;
+                return Handled.Yes;
             case GroupEffect.Fail fail:
                 Context.Parent.Tell(new GroupFailed(fail.Error));
-                break;
-            default:
-                break;
+                return Handled.Yes;
+            case GroupEffect.Nothing:
+                return Handled.Yes;
+            case GroupEffect.Send or GroupEffect.BecomeClassic:
+                throw new InvariantException($"a classic member can execute {effect}");
+            case null:
+                throw new ArgumentNullException(nameof(effect));
         }
     }
 

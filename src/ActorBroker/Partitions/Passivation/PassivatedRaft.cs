@@ -253,32 +253,35 @@ internal sealed class PassivatedRaft(
         }
     }
 
-    private void Execute(Exchange exchange, RaftEffect effect)
+    private Handled Execute(Exchange exchange, RaftEffect effect)
     {
         var replica = exchange.Replica;
         switch (effect)
         {
             case Send { Message: AppendRequest } when exchange.IsHeartbeatDue:
-                break;    // skips a new leader's first heartbeat, because a heartbeat that also quiesces follows at once
+                return Handled.Yes;    // skips a new leader's first heartbeat, because a heartbeat that also quiesces follows at once
             case Send { Message: InstallRequest } when exchange.Summary.Log.Remote is not null:
                 exchange.NeedsLog = true;    // the request must carry the producer state, which only the open log has
-                break;
+                return Handled.Yes;
             case Send send:
                 Send(exchange, send.Message);
-                break;
+                return Handled.Yes;
             case PersistHardState persist when persist.State.CommitHint == exchange.Summary.EndIndex:
                 Persist(exchange, persist.State);
-                break;
+                return Handled.Yes;
             case RoleChanged changed when (changed.Epoch, changed.Leader) != (replica.Role.Epoch, replica.Role.Leader):
                 replica.Role = replica.Role.WithoutIsr() with { Epoch = changed.Epoch, Leader = changed.Leader };
                 exchange.IsHeartbeatDue = changed.Role == RaftRole.Leader;
                 roles.Publish(replica, exchange.IsTransfer);
-                break;
+                return Handled.Yes;
             case RoleChanged or LeaderStartMoved:
-                break;
-            default:
+                return Handled.Yes;
+            case PersistHardState or SendEntries or ReadEntries or AppendProposed or AppendControl or AppendReceived or FlushLog
+                or TruncateLog or StartOver or CommitMoved or CommitForgotten or MembershipChanged or TransferAborted or SafetyViolated:
                 exchange.NeedsLog = true;
-                break;
+                return Handled.Yes;
+            case null:
+                throw new ArgumentNullException(nameof(effect));
         }
     }
 
