@@ -24,7 +24,7 @@ internal static class Peer
         }
 
         start.ArgumentList.Add(role);
-        var process = Process.Start(start)!;
+        var process = TestProcess.Start(start);
         var line = await process.StandardOutput.ReadLineAsync();
         return (process, line?.Split(' ') ?? throw new InvalidOperationException($"{role} has ended"));
     }
@@ -36,11 +36,5 @@ internal static class Peer
     }
 
     /// <summary>Runs a program to its end and returns what it printed.</summary>
-    public static async Task<string> RunAsync(string file, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(file, arguments) { RedirectStandardOutput = true })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{file} ended with {process.ExitCode}: {output}");
-    }
+    public static Task<string> RunAsync(string file, params string[] arguments) => TestProcess.OutputOfAsync(file, arguments);
 }

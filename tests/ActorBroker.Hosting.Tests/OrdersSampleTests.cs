@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Hosting.Tests.Support;
 using ActorBroker.Tests.Conventions;
@@ -49,7 +49,7 @@ public sealed class OrdersSampleTests(RegistryNode node)
                 return await health.Content.ReadAsStringAsync(timeout.Token) == "Healthy";
             });
 
-            using var kill = Process.Start("kill", ["-TERM", sample.Id.ToString(CultureInfo.InvariantCulture)]);
+            sample.Signal(PosixSignal.SIGTERM);
             output.Append(await sample.StandardOutput.ReadToEndAsync(timeout.Token));
             await sample.WaitForExitAsync(timeout.Token);
             Assert.True(sample.ExitCode == 0, output.ToString());
@@ -65,7 +65,7 @@ public sealed class OrdersSampleTests(RegistryNode node)
         }
     }
 
-    private Process Start() => Process.Start(new ProcessStartInfo(
+    private Process Start() => TestProcess.Start(new ProcessStartInfo(
         "dotnet", ["ActorBroker.Samples.Orders.dll", "--urls", "http://127.0.0.1:0"])
     {
         WorkingDirectory = AppContext.BaseDirectory,
@@ -79,5 +79,5 @@ public sealed class OrdersSampleTests(RegistryNode node)
             ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
             ["OTEL_BSP_SCHEDULE_DELAY"] = "100",
         },
-    })!;
+    });
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace ActorBroker.Hosting.Tests;
@@ -21,7 +21,7 @@ public sealed class ShopSampleTests
             WorkingDirectory = folder,
             RedirectStandardOutput = true,
         };
-        using var shop = Process.Start(start)!;
+        using var shop = TestProcess.Start(start);
         try
         {
             using var timeout = new CancellationTokenSource(TimeLimit);
@@ -34,7 +34,7 @@ public sealed class ShopSampleTests
             Assert.Equal("orders-0 @ 0\n", await response.Content.ReadAsStringAsync(timeout.Token));
             await ReadUntilAsync(shop, output, "alice gets three apples", timeout.Token);
 
-            using var kill = Process.Start("kill", ["-TERM", shop.Id.ToString(CultureInfo.InvariantCulture)]);
+            shop.Signal(PosixSignal.SIGTERM);
             output.Append(await shop.StandardOutput.ReadToEndAsync(timeout.Token));
             await shop.WaitForExitAsync(timeout.Token);
             Assert.Equal(0, shop.ExitCode);

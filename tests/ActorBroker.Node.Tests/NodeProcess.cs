@@ -74,7 +74,7 @@ internal sealed class NodeProcess : IDisposable
 
         // A process that is killed would leave its files for debuggers behind.
         start.Environment["DOTNET_EnableDiagnostics"] = "0";
-        return new NodeProcess(Process.Start(start)!, folder);
+        return new NodeProcess(TestProcess.Start(start), folder);
     }
 
     /// <summary>Waits for the ready line, and returns its fields by name.</summary>
@@ -104,11 +104,7 @@ internal sealed class NodeProcess : IDisposable
     }
 
     /// <summary>Asks the process to end, as an operator does.</summary>
-    public void Signal(string name)
-    {
-        using var kill = Process.Start("kill", [$"-{name}", _process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-        kill.WaitForExit();
-    }
+    public void Signal(string name) => TestProcess.Run("kill", [$"-{name}", $"{_process.Id}"]);
 
     private async Task ReadOutputAsync()
     {

@@ -79,8 +79,8 @@ public sealed class SqlImportTests(BrokerFixture broker)
         await using var app = await StartAsync(postgres);
         foreach (var id in "abc") await (await app.WithPlugins("sql").RecoverAsync($"{id}")).PersistAsync(Numbers(2100));
         string[] arguments = [typeof(ImportProgram).Assembly.Location, app.Name, broker.Node.Bootstrap, postgres.Address];
-        using var process = Process.Start(
-            new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        using var process = TestProcess.Start(
+            new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true });
         try
         {
             Assert.Matches("^Copied 0 of 3", await process.StandardOutput.ReadLineAsync().WaitAsync(Application.Limit));

@@ -11,12 +11,12 @@ internal sealed class Programs(string folder, string[] launcher, string workingF
     public Process Start(string name, IEnumerable<string> arguments, bool readsErrors = false)
     {
         string[] command = [.. launcher, Path.Combine(folder, OperatingSystem.IsWindows() ? $"{name}.exe" : name), .. arguments];
-        return Process.Start(new ProcessStartInfo(command[0], command[1..])
+        return TestProcess.Start(new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = workingFolder,
             RedirectStandardOutput = true,
             RedirectStandardError = readsErrors,
-        })!;
+        });
     }
 
     /// <summary>Runs the tool, which must succeed, and returns its lines.</summary>

@@ -13,14 +13,12 @@ internal static class SimulationProcess
     {
         // Shrinking takes minutes for each failure, so it is left to the developer who runs the printed script.
         var options = string.Join(" --then ", runs.Select(run => $"--shrink off {run}")).Split(' ');
-        using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(Program).Assembly.Location, .. options])
+        var finished = await TestProcess.RunAsync(new ProcessStartInfo("dotnet", ["exec", typeof(Program).Assembly.Location, .. options])
         {
-            RedirectStandardOutput = true,
             WorkingDirectory = AppContext.BaseDirectory,
-        })!;
-        var text = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        output.WriteLine(text);
-        return (process.ExitCode, text.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        });
+        output.WriteLine(finished.StandardOutput + finished.StandardError);
+        var lines = finished.StandardOutput.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return (finished.ExitStatus.ExitCode, lines);
     }
 }

@@ -34,7 +34,7 @@ internal static class AbusePeer
             port.ToString(CultureInfo.InvariantCulture),
             time.TotalSeconds.ToString(CultureInfo.InvariantCulture),
         ];
-        var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true })!;
+        var process = TestProcess.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true });
         while (await process.StandardOutput.ReadLineAsync() is { } line && line != StartedLine)
         {
         }

@@ -17,23 +17,17 @@ internal sealed class NodeProcess : IDisposable
         _log = new StreamWriter(log, append: true) { AutoFlush = true };
         var folder = program ?? Environment.GetEnvironmentVariable("ACTORBROKER_BENCH_NODE") ?? AppContext.BaseDirectory;
         string[] command = [Path.Combine(Path.GetFullPath(folder), "actorbroker-node.dll"), .. arguments];
-        _process = new Process
+        _process = TestProcess.Start(new ProcessStartInfo("dotnet", command)
         {
-            StartInfo = new ProcessStartInfo(
-                "dotnet", command)
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                WorkingDirectory = Path.GetDirectoryName(log),
-            },
-            EnableRaisingEvents = true,
-        };
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = Path.GetDirectoryName(log),
 
-        // A killed process would leave its diagnostics files behind.
-        _process.StartInfo.Environment["DOTNET_EnableDiagnostics"] = "0";
+            // A killed process would leave its diagnostics files behind.
+            Environment = { ["DOTNET_EnableDiagnostics"] = "0" },
+        });
         _process.OutputDataReceived += (_, line) => Printed(line.Data);
         _process.ErrorDataReceived += (_, line) => Printed(line.Data);
-        _process.Start();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         _ = FailWhenEndedAsync(log);

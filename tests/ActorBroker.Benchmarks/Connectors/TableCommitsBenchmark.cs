@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Objects;
@@ -32,7 +31,7 @@ internal static class TableCommitsBenchmark
             Console.WriteLine($"{commit:N0} commits: {table.Version!.Metadata.Length:N0} bytes of JSON, {manifests.Count} manifests of "
                 + $"{manifests.Sum(each => each.Bytes):N0} bytes, {table.Files.Count()} data files, {store.Objects.Count} objects");
             foreach (var (name, bytes) in store.Objects) await disk.PutAsync(name, bytes, default);
-            using var reader = Process.Start(python, ["-c", Plan, table.Version.MetadataUrl]);
+            using var reader = TestProcess.Start(python, ["-c", Plan, table.Version.MetadataUrl]);
             await reader.WaitForExitAsync();
         }
 

@@ -57,7 +57,7 @@ internal sealed class ProcessSet(string[] builds, Tool tool, Metrics metrics, Ca
         {
             var start = new ProcessStartInfo("dotnet", [typeof(Peer).Assembly.Location, "floor", $"{port}", .. node]);
             (start.RedirectStandardOutput, start.Environment["TMPDIR"]) = (true, Folder);
-            _floors.Add(Process.Start(start)!);
+            _floors.Add(TestProcess.Start(start));
             _ = await _floors[^1].StandardOutput.ReadLineAsync(end) ?? throw new InvalidOperationException("the floor has not started");
         }
 

@@ -13,7 +13,7 @@ internal sealed class Tool(string path, CancellationToken end)
         await Peer.RunAsync("sync");    // or the writeback of earlier runs would stall this one
         var start = new ProcessStartInfo(Path.GetFullPath(path), [.. command.Split(' '), .. more, "--json"]);
         start.RedirectStandardOutput = true;
-        using var process = Process.Start(start)!;
+        using var process = TestProcess.Start(start);
         using var stop = end.Register(process.Kill);
         var lines = (await process.StandardOutput.ReadToEndAsync(end)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         await process.WaitForExitAsync(end);

@@ -40,11 +40,11 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         var path = Directory.GetFiles("/usr/lib/postgresql", program, SearchOption.AllDirectories).Order(StringComparer.Ordinal).Last();
         string[] command = [.. Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--"] : (string[])[], path, .. arguments];
-        using var process = Process.Start(new ProcessStartInfo(command[0], [.. command[1..], "-D", _folder])
+        using var process = TestProcess.Start(new ProcessStartInfo(command[0], [.. command[1..], "-D", _folder])
         {
             WorkingDirectory = Path.GetTempPath(),
             RedirectStandardOutput = true,
-        })!;
+        });
         await process.WaitForExitAsync();
         if (process.ExitCode != 0) throw new InvalidOperationException($"{program} has failed with exit code {process.ExitCode}.");
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
@@ -57,10 +56,7 @@ internal sealed class TableLoad(BrokerClient client, string brokers, int slowdow
             Path.Combine(AppContext.BaseDirectory, "actorbroker-query.dll"),
             $"select number from {Topic} order by 1", "--format", "csv", "--bootstrap", brokers,
         ];
-        using var query = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
-        var csv = await query.StandardOutput.ReadToEndAsync(end);
-        await query.WaitForExitAsync(end);
-        Assert.Equal(0, query.ExitCode);
+        var csv = await TestProcess.OutputOfAsync("dotnet", arguments, end);
         return csv.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(line => int.Parse(line, CultureInfo.InvariantCulture));
     }
 }

@@ -15,7 +15,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("seen\n", ["produce", topic])).Ok();
         string[] arguments = [CliProcess.Tool, "consume", topic, "--follow", "--bootstrap", broker.Bootstrap];
-        using var following = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        using var following = TestProcess.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true });
         try
         {
             Assert.Equal("seen", await following.StandardOutput.ReadLineAsync());
@@ -48,7 +48,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
             "-c", $"exec dotnet \"$@\" {closed}", "sh", CliProcess.Tool, command, topic,
             "--bootstrap", broker.Bootstrap,
         ];
-        using var program = Process.Start(new ProcessStartInfo("sh", arguments))!;
+        using var program = TestProcess.Start(new ProcessStartInfo("sh", arguments));
         try
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

@@ -23,7 +23,7 @@ internal sealed class CliProcess : IDisposable
 
         // A killed process would leave its diagnostics files behind.
         start.Environment["DOTNET_EnableDiagnostics"] = "0";
-        _process = Process.Start(start)!;
+        _process = TestProcess.Start(start);
         (_errors, _output) = (_process.StandardError.ReadToEndAsync(), _process.StandardOutput.ReadToEndAsync());
     }
 

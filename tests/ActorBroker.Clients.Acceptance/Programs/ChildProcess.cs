@@ -17,7 +17,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     private ChildProcess(ProcessStartInfo start, Action<string>? onLine, string? outputFile, Action<string>? onErrorLine)
     {
         _commandLine = $"{start.FileName} {string.Join(' ', start.ArgumentList)}";
-        _process = Process.Start(start) ?? throw new InvalidOperationException($"{_commandLine}: did not start");
+        _process = TestProcess.Start(start);
         var output = outputFile is null ? ReadLinesAsync(_process.StandardOutput, onLine) : CopyAsync(_process.StandardOutput, outputFile);
         _reading = Task.WhenAll(output, ReadLinesAsync(_process.StandardError, onErrorLine));
     }

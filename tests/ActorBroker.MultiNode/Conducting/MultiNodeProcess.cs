@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 
 namespace ActorBroker.MultiNode.Conducting;
@@ -21,7 +20,7 @@ public sealed class MultiNodeProcess(
     private readonly Lock _lock = new();
     private readonly Queue<string> _tail = new();
     private Process? _process;
-    private Process? _watchdog;
+    private bool _isPaused;
     private Task _reading = Task.CompletedTask;
 
     public string Role => role;
@@ -31,7 +30,7 @@ public sealed class MultiNodeProcess(
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Between <see cref="Pause"/> and <see cref="Resume"/>.</summary>
-    public bool IsPaused => IsRunning && _watchdog is not null;
+    public bool IsPaused => IsRunning && _isPaused;
 
     /// <summary>Another program's .dll and its arguments, used from the next start on. Null uses the original program.</summary>
     public IReadOnlyList<string>? ProgramOverride { get; set; }
@@ -71,7 +70,7 @@ public sealed class MultiNodeProcess(
         }
 
         // The previous Process is not disposed, because other threads may still use it.
-        _process = Process.Start(start) ?? throw new MultiNodeException($"{role}: dotnet did not start");
+        _process = TestProcess.Start(start);
         Log($"--- process {_process.Id} started");
         _reading = Task.WhenAll(ReadAsync(_process.StandardOutput), ReadAsync(_process.StandardError));
     }
@@ -79,12 +78,7 @@ public sealed class MultiNodeProcess(
     /// <summary>SIGSTOP: when this returns, the process does nothing until <see cref="Resume"/>; its connections stay.</summary>
     public void Pause()
     {
-        // A stopped process cannot detect that the test has exited. The shell detects it by the end of its input.
-        _watchdog ??= Process.Start(
-            new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
-            {
-                RedirectStandardInput = true,
-            });
+        _isPaused = true;
         Send(Signals.Stop);
         if (!SpinWait.SpinUntil(() => Signals.IsStopped(ProcessId), EndTimeout))
         {
@@ -99,7 +93,7 @@ public sealed class MultiNodeProcess(
     {
         Log("--- resumed");
         Send(Signals.Continue);
-        StopWatchdog();
+        _isPaused = false;
     }
 
     /// <summary>kill -9, and waits for the end.</summary>
@@ -132,7 +126,7 @@ public sealed class MultiNodeProcess(
             throw new MultiNodeException($"{role} still runs after {timeout.TotalSeconds} s. Its last lines:\n{Tail()}", late);
         }
 
-        StopWatchdog();
+        _isPaused = false;
         Log($"--- process {Started.Id} ended with {Started.ExitCode}");
         return Started.ExitCode;
     }
@@ -153,7 +147,6 @@ public sealed class MultiNodeProcess(
             await KillAsync().ConfigureAwait(false);
         }
 
-        StopWatchdog();
         _process?.Dispose();
     }
 
@@ -165,17 +158,6 @@ public sealed class MultiNodeProcess(
         }
 
         Signals.Send(ProcessId, signal);
-    }
-
-    private void StopWatchdog()
-    {
-        if (_watchdog is { } watchdog)
-        {
-            watchdog.Kill();
-            watchdog.WaitForExit();
-            watchdog.Dispose();
-            _watchdog = null;
-        }
     }
 
     private async Task ReadAsync(StreamReader from)

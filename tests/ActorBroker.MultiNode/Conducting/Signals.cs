@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>Sends signals to other processes, for which .NET has no API.</summary>
+/// <summary>Sends signals to other processes by their numbers, because .NET names no SIGSTOP.</summary>
 internal static partial class Signals
 {
     public const int Kill = 9;

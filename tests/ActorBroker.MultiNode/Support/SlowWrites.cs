@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ActorBroker.MultiNode.Support;
 
 /// <summary>A library to preload into node processes, which delays their writes to segment files. Needs Linux and gcc.</summary>
@@ -54,10 +52,9 @@ internal sealed class SlowWrites : IDisposable
         var writes = new SlowWrites();
         var source = Path.ChangeExtension(writes.Library, "c");
         await File.WriteAllTextAsync(source, Source);
-        using var gcc = Process.Start(
+        await TestProcess.OutputOfAsync(
             "gcc", ["-shared", "-fPIC", $"-DRULE=\"{writes.Rule}\"", $"-DDELAY_MS={DelayMs}", source, "-o", writes.Library]);
-        await gcc.WaitForExitAsync();
-        return gcc.ExitCode == 0 ? writes : throw new InvalidOperationException($"gcc could not compile {source}");
+        return writes;
     }
 
     /// <param name="folder">The segments below it become slow, and all others fast.</param>

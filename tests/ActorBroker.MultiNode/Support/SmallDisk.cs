@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace ActorBroker.MultiNode.Support;
@@ -73,11 +72,7 @@ internal sealed class SmallDisk : IDisposable
     {
         try
         {
-            using var process = Process.Start(
-                new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
-            process.StandardError.ReadToEnd();
-            process.WaitForExit();
-            return process.ExitCode == 0;
+            return TestProcess.Run(program, arguments).ExitStatus.ExitCode == 0;
         }
         catch (System.ComponentModel.Win32Exception)
         {

@@ -84,12 +84,12 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
 
     private sealed class MemberProcess(string bootstrap, string folder) : IDisposable
     {
-        private readonly Process _process = Process.Start(
+        private readonly Process _process = TestProcess.Start(
             new ProcessStartInfo("dotnet", ["exec", typeof(KillTests).Assembly.Location, bootstrap, folder])
             {
                 RedirectStandardInput = true,
                 Environment = { ["DOTNET_EnableDiagnostics"] = "0" },
-            })!;
+            });
 
         public void Kill()
         {

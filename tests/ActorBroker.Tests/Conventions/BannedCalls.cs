@@ -188,6 +188,14 @@ public static class BannedCalls
             SlowNetwork),
     ];
 
+    /// <summary>The ways to start a process that would survive a killed test program.</summary>
+    public static readonly Ban UnboundProcess = new(
+        "process that can outlive the test",
+        @"\bProcess\.(Start|Run)\w*\b(?!\(\))|\bSafeProcessHandle\b|\bnew Process\b|\bProcess\??\s+\w+\s*=\s*new\b",
+        "TestProcess",
+        new Allowance("tests/TestProcess.cs", "is that place"),
+        new Allowance("tests/ActorBroker.MultiNode/Conducting/GuardedFolder.cs", "deletes the folder of a killed test"));
+
     /// <summary>Every use of a banned call without an exemption.</summary>
     public static IEnumerable<Finding> Find(SourceFile file, IEnumerable<Ban> bans)
     {

@@ -36,6 +36,9 @@ public sealed class ConventionTests
     public void Tests_wait_for_events_and_not_for_time() => None(Tests.SelectMany(file => BannedCalls.Find(file, BannedCalls.InTests)));
 
     [Fact]
+    public void Processes_of_tests_end_with_them() => None(Tests.SelectMany(file => BannedCalls.Find(file, [BannedCalls.UnboundProcess])));
+
+    [Fact]
     public void The_default_tier_skips_nothing() => None(Tests.SelectMany(Tiers.SkippableByDefault));
 
     [Fact]

@@ -80,6 +80,18 @@ public sealed class ConventionsCanFailTests
     public void A_skippable_test_in_the_default_tier_is_found(string code, int count) =>
         Assert.Equal(count, Tiers.SkippableByDefault(new SourceFile("tests/X/A.cs", code)).Count());
 
+    [Theory]
+    [InlineData("using var node = Process.Start(start)!;", 1)]
+    [InlineData("var nodes = starts.Select(System.Diagnostics.Process.Start);", 1)]
+    [InlineData("await Process.RunAndCaptureTextAsync(start);", 1)]
+    [InlineData("var node = new Process { StartInfo = start };", 1)]
+    [InlineData("private readonly Process _node = new();", 1)]
+    [InlineData("using var node = SafeProcessHandle.Start(start);", 1)]
+    [InlineData("using var node = TestProcess.Start(new ProcessStartInfo(file));", 0)]
+    [InlineData("node.Process.Start();", 0)]
+    public void A_process_that_can_outlive_its_test_is_found(string code, int count) =>
+        Assert.Equal(count, BannedCalls.Find(new SourceFile("tests/X/A.cs", code), [BannedCalls.UnboundProcess]).Count());
+
     [Fact]
     public void Unfinished_code_is_found() =>
         Assert.Single(BannedCalls.Find(new SourceFile("tests/X/Bad.cs", "throw new NotImplementedException();"), BannedCalls.InTests));
