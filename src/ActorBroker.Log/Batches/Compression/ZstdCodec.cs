@@ -123,8 +123,8 @@ internal static class ZstdCodec
     {
         if (isFirst) StartFrame(level, plainBytes);
 
-        // With room for a block's worst case, the encoder writes straight into the output.
-        var room = (int)ZstandardEncoder.GetMaxCompressedLength(Math.Min(piece.Length, PieceBytes));
+        // With room for the worst case, the encoder compresses a whole frame without buffering it.
+        var room = (int)ZstandardEncoder.GetMaxCompressedLength(piece.Length);
         var input = piece;
         while (true)
         {
