@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
@@ -28,7 +29,7 @@ internal sealed class ReadJournalWithoutTags(IReadJournal inner)
 
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) =>
         ((ICurrentEventsByTagQuery)Inner).CurrentEventsByTag(tag, offset)
-            .Aggregate(Enumerable.Empty<EventEnvelope>(), (all, each) => all.Append(WithoutTags(each)))
+            .Aggregate(ImmutableList<EventEnvelope>.Empty, (all, each) => all.Add(WithoutTags(each)))
             .SelectAsync(1, async all =>
             {
                 await AfterTagQuery();
