@@ -305,12 +305,7 @@ internal sealed class SimNode
         switch (effect)
         {
             case PersistHardState persist:
-                if (_world.HarnessFault != HarnessFault.PersistsNothing || _world.Random.Next(2) == 0)
-                {
-                    _stored = persist.State;
-                    _mayLackTail = false;
-                }
-
+                Persist(persist.State);
                 return Handled.Yes;
             case Send send:
                 _world.Send(send.Message, []);
@@ -370,6 +365,15 @@ internal sealed class SimNode
                 return Handled.Yes;
             case null:
                 throw new ArgumentNullException(nameof(effect));
+        }
+    }
+
+    private void Persist(HardState state)
+    {
+        if (_world.HarnessFault != HarnessFault.PersistsNothing || _world.Random.Next(2) == 0)
+        {
+            _stored = state;
+            _mayLackTail = false;
         }
     }
 
