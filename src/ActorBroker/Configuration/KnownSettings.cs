@@ -89,14 +89,21 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
         }
 
         var section = string.Join('.', path[..^1]);
-        if (path.Length == 1 || reference.GetValue(section)?.GetObject()?.Items.Keys is not { } names)
+        if (path.Length == 1 || reference.GetValue(section)?.GetObject() is not { } siblings)
         {
             return SeeReference;
         }
 
-        var mostAlike = names.GroupBy(name => name.Split('-').Intersect(path[^1].Split('-')).Count()).MaxBy(group => group.Key)!;
-        return $"{(mostAlike.Key > 0 ? "Similar names" : "The names")} in {section}: {string.Join(", ", mostAlike)}. {SeeReference}";
+        string[] names = [.. siblings.Items.Where(item => !IsReadByAkka(item.Value)).Select(item => item.Key)];
+        var words = path[^1].Split('-');
+        var mostAlike = names.GroupBy(name => name.Split('-').Intersect(words).Count()).MaxBy(group => group.Key);
+        return mostAlike is not null && mostAlike.Key * 2 > words.Length
+            ? $"Similar names in {section}: {string.Join(", ", mostAlike)}. {SeeReference}"
+            : $"The names in {section}: {string.Join(", ", names)}. {SeeReference}";
     }
+
+    private static bool IsReadByAkka(HoconValue value) =>
+        value.GetObject()?.Items.Keys.Any(key => key is "class" or "type" or "mailbox-type") == true;
 
     /// <summary>Compares the last segment first, then the whole path: <c>broker.prot</c> becomes <c>broker.http.port</c>.</summary>
     private static string? Corrected(string path, IEnumerable<string> known) => known
