@@ -138,23 +138,27 @@ internal sealed class FollowerReplication(RaftState state, Election election)
     }
 
     /// <summary>Rejects a request from a stale epoch, so that its sender learns the current one.</summary>
-    public Handled RejectStale(RaftMessage message)
+    public void RejectStale(RaftMessage message)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (message)
         {
             case AppendRequest append:
                 Reject(append, append.FromOffset);
-                return Handled.Yes;
+                return;
             case InstallRequest install:
                 Reject(install, install.StartOffset);
-                return Handled.Yes;
+                return;
             case AppendResponse or VoteResponse or TimeoutNow:
-                return Handled.Yes;    // these need no reply
+                return;    // these need no reply
             case VoteRequest:
                 throw new InvariantException("a vote request is answered by the election, whatever its epoch");
             case null:
-                throw new ArgumentNullException(nameof(message));
+                missingCase = new ArgumentNullException(nameof(message));
+                break;
         }
+
+        throw missingCase;
     }
 
     /// <summary>Whether this replica has committed the leader's whole log, and can rely on the caller to report the loss of the leader. An

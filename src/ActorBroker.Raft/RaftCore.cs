@@ -480,32 +480,36 @@ internal sealed class RaftCore
         }
     }
 
-    private Handled StepInEpoch(RaftMessage message)
+    private void StepInEpoch(RaftMessage message)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (message)
         {
             case AppendRequest append:
                 _follower.OnAppend(append);
-                return Handled.Yes;
+                return;
             case InstallRequest install:
                 _follower.OnInstall(install);
-                return Handled.Yes;
+                return;
             case AppendResponse response when Role == RaftRole.Leader:
                 Leadership.OnResponse(response);
-                return Handled.Yes;
+                return;
             case VoteResponse response when _election.OnResponse(response):
                 Leadership.Begin();
-                return Handled.Yes;
+                return;
             case TimeoutNow now when Role == RaftRole.Follower && Leader == now.From:
                 OnTimeoutNow(now);
-                return Handled.Yes;
+                return;
             case AppendResponse or VoteResponse or TimeoutNow:
-                return Handled.Yes;    // stale, or a vote that decides nothing
+                return;    // stale, or a vote that decides nothing
             case VoteRequest:
                 throw new InvariantException("a vote request is answered before its epoch is followed");
             case null:
-                throw new ArgumentNullException(nameof(message));
+                missingCase = new ArgumentNullException(nameof(message));
+                break;
         }
+
+        throw missingCase;
     }
 
     private void OnTimeoutNow(TimeoutNow now)

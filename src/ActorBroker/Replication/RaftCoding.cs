@@ -47,8 +47,9 @@ internal static class RaftCoding
         wire.Write(writer, Version);
     }
 
-    private static Handled SetBody(Wire wire, RaftMessage message)
+    private static void SetBody(Wire wire, RaftMessage message)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (message)
         {
             case VoteRequest m:
@@ -60,7 +61,7 @@ internal static class RaftCoding
                     IsPreVote = m.IsPreVote,
                     IsTransfer = m.IsTransfer,
                 };
-                return Handled.Yes;
+                return;
             case VoteResponse m:
                 wire.VoteResponse = new()
                 {
@@ -70,7 +71,7 @@ internal static class RaftCoding
                     MayLackTail = m.MayLackTail,
                     LossEpoch = m.LossEpoch,
                 };
-                return Handled.Yes;
+                return;
             case AppendRequest m:
                 foreach (var membership in m.Memberships)
                 {
@@ -80,7 +81,7 @@ internal static class RaftCoding
                 wire.AppendRequest = ToWire(m);
                 wire.ControlsBefore = m.ControlsBefore;
                 wire.Controls.AddRange(m.Controls.AsSpan());
-                return Handled.Yes;
+                return;
             case InstallRequest m:
                 wire.Memberships = [ToWire(m.Membership)];
                 wire.ControlsBefore = m.ControlsBefore;
@@ -91,16 +92,19 @@ internal static class RaftCoding
                     SentAt = m.SentAt,
                     LossEpoch = m.LossEpoch,
                 };
-                return Handled.Yes;
+                return;
             case AppendResponse m:
                 wire.AppendResponse = ToWire(m);
-                return Handled.Yes;
+                return;
             case TimeoutNow m:
                 wire.TimeoutNow = new() { Commit = m.Commit };
-                return Handled.Yes;
+                return;
             case null:
-                throw new ArgumentNullException(nameof(message));
+                missingCase = new ArgumentNullException(nameof(message));
+                break;
         }
+
+        throw missingCase;
     }
 
     /// <summary>Reads through the generated class, and does not check the message's values.</summary>

@@ -425,67 +425,71 @@ internal sealed class ReplicatedLog
         }
     }
 
-    private Handled ExecuteEffects(RaftEffect effect)
+    private void ExecuteEffects(RaftEffect effect)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (effect)
         {
             case PersistHardState persist:
                 _isPersisting = true;
                 _host.Persist(persist.State);
-                return Handled.Yes;
+                return;
             case Send send:
                 _host.Send(send.Message, null);
-                return Handled.Yes;
+                return;
             case SendEntries send:
                 _read!.Remove(send.ReadId, out var records);
                 _host.Send(send.Message, records);
-                return Handled.Yes;
+                return;
             case ReadEntries read:
                 Read(read);
-                return Handled.Yes;
+                return;
             case AppendProposed append:
                 WriteStaged();
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
-                return Handled.Yes;
+                return;
             case AppendControl control:
                 Append(ControlBatch(control.Membership), control.Offset, control.Epoch);
                 FlushMembership(control.Membership is not null);
-                return Handled.Yes;
+                return;
             case AppendReceived append:
                 AppendReceived(append.FromOffset);
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
                 FlushMembership(append.BringsMembership);
-                return Handled.Yes;
+                return;
             case FlushLog:
                 FlushMembership(true);
-                return Handled.Yes;
+                return;
             case TruncateLog truncate:
                 _flushGeneration++;
                 Truncate(new Offset(truncate.EndOffset));
-                return Handled.Yes;
+                return;
             case StartOver over:
                 _host.ResetLog(over.Leader, over.StartOffset, over.Epochs[^1].Epoch);
-                return Handled.Yes;
+                return;
             case CommitMoved moved:
                 UpdateHighWatermark(moved.Commit);
                 _host.Committed(moved.Commit);
-                return Handled.Yes;
+                return;
             case CommitForgotten:
                 _forgottenCommit = Offset.Max(_forgottenCommit, _log.Offsets.HighWatermark);
                 _log.Offsets.ForgetCommitted();
-                return Handled.Yes;
+                return;
             case RoleChanged changed:
                 ForgetReads();
                 _host.RoleChanged(changed.Role, changed.Epoch, changed.Leader);
-                return Handled.Yes;
+                return;
             case SafetyViolated violated:
                 _host.SafetyViolated(violated.What);
-                return Handled.Yes;
+                return;
             case MembershipChanged or LeaderStartMoved or TransferAborted:
-                return Handled.Yes;    // no host needs these
+                return;    // no host needs these
             case null:
-                throw new ArgumentNullException(nameof(effect));
+                missingCase = new ArgumentNullException(nameof(effect));
+                break;
         }
+
+        throw missingCase;
     }
 
     private void Truncate(Offset end)

@@ -265,45 +265,49 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
         }
     }
 
-    private Handled Execute(ScrubStep step)
+    private void Execute(ScrubStep step)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (step)
         {
             case ScrubStep.Continue { Difference: { } difference }:
                 _schedule.Put(Pass with { Found = Pass.Found + 1, Lost = Pass.Lost + 1, FirstLost = Pass.FirstLost ?? difference });
                 Self.Tell(new Tick());
-                return Handled.Yes;
+                return;
             case ScrubStep.AskPeer ask:
                 BeginWait(ask.Timeout);
                 _node.Peers.Send(ask.Node.Value, ask.Request with { CorrelationId = _requests });
-                return Handled.Yes;
+                return;
             case ScrubStep.Continue(var bytes) { Rebuilt: var rebuilt }:
                 _schedule.Put(Pass with { Found = Pass.Found + rebuilt, Repaired = Pass.Repaired + rebuilt });
                 _node.Readings.Checked(bytes);
                 _schedule.Put(Pass with { BytesChecked = Pass.BytesChecked + bytes, Offset = _replica!.Checked.Value });
                 ChargeThrottle(bytes);
                 Self.Tell(new Tick());
-                return Handled.Yes;
+                return;
             case ScrubStep.Ask ask:
                 ask.Target.Tell(ask.Request(BeginWait(ask.Timeout)), Self);
-                return Handled.Yes;
+                return;
             case ScrubStep.Await work:
                 _work = new CancellationTokenSource();
                 _ = work.Work(BeginWait(work.Timeout), _work.Token).PipeTo(Self);
-                return Handled.Yes;
+                return;
             case ScrubStep.Retry:
                 _throttle.NextStepAt = Now + RetryPause;
                 Self.Tell(new Tick());
-                return Handled.Yes;
+                return;
             case ScrubStep.Done done:
                 Interrupt();
                 var pass = done.SkipReason is { } reason ? Pass.Skipping($"{Pass.Partition}: {reason}") : Pass;
                 _schedule.Put(pass with { Partition = pass.Partition with { Partition = pass.Partition.Partition + 1 }, Offset = 0 });
                 Self.Tell(new Tick());
-                return Handled.Yes;
+                return;
             case null:
-                throw new ArgumentNullException(nameof(step));
+                missingCase = new ArgumentNullException(nameof(step));
+                break;
         }
+
+        throw missingCase;
     }
 
     private RequestId BeginWait(TimeSpan timeout)

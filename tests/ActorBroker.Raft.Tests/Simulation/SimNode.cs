@@ -300,72 +300,74 @@ internal sealed class SimNode
         }
     }
 
-    private Handled Execute(RaftCore core, RaftEffect effect)
+    private void Execute(RaftCore core, RaftEffect effect)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (effect)
         {
             case PersistHardState persist:
                 Persist(persist.State);
-                return Handled.Yes;
+                return;
             case Send send:
                 _world.Send(send.Message, []);
-                return Handled.Yes;
+                return;
             case SendEntries send:
                 SendRead(send);
-                return Handled.Yes;
+                return;
             case ReadEntries read:
                 Read(core, read);
-                return Handled.Yes;
+                return;
             case AppendProposed append:
                 Checker.Require(append.Epoch == _proposedEpoch, this, $"proposal of epoch {_proposedEpoch} appended as {append.Epoch}");
                 AppendOwn(core, append.BaseOffset, append.EndOffset, append.Epoch, sign: 1);
-                return Handled.Yes;
+                return;
             case FlushLog when _world.AcknowledgesUnflushed:
                 Log.FsyncTo(Log.End);
-                return Handled.Yes;
+                return;
             case AppendControl control:
                 AppendControl(core, control);
-                return Handled.Yes;
+                return;
             case AppendReceived received:
                 AppendReceived(core, received);
-                return Handled.Yes;
+                return;
             case TruncateLog truncate:
-                _world.Trace($"{Id} cuts off at {truncate.EndOffset}");
-                Checker.Truncated(this, truncate.EndOffset);
-                Log.TruncateTo(truncate.EndOffset);
-                return Handled.Yes;
+                Truncate(truncate.EndOffset);
+                return;
             case StartOver over:
                 _world.Trace($"{Id} starts over at {over.StartOffset}");
                 _world.Checker.ResetsLog(this, over.StartOffset);
                 _world.After(_world.Random.Next(1, _world.HaveFaultsEnded ? 600 : 4000), this, node => node.FinishLogReset(over));
-                return Handled.Yes;
+                return;
             case CommitForgotten forgotten:
                 _world.Trace($"{Id} forgets what was committed from {forgotten.Commit} on");
                 CommitSeen = forgotten.Commit;
-                return Handled.Yes;
+                return;
             case CommitMoved moved:
                 OnCommitMoved(moved);
-                return Handled.Yes;
+                return;
             case RoleChanged changed:
                 OnRoleChanged(changed);
-                return Handled.Yes;
+                return;
             case LeaderStartMoved moved when _world.FollowsLogStart:
                 Log.DeleteBefore(moved.StartOffset);
                 core.LogStartMoved(moved.StartOffset);
-                return Handled.Yes;
+                return;
             case SafetyViolated violated:
                 throw new GuaranteeViolatedException(violated.What);
             case TransferAborted aborted:
                 _world.Trace($"{Id} gives up handing over to {aborted.Target}");
-                return Handled.Yes;
+                return;
             case MembershipChanged changed:
                 _world.Trace($"{Id} is in group {changed.InForce.Membership}, from record {changed.InForce.Offset}");
-                return Handled.Yes;
+                return;
             case FlushLog or LeaderStartMoved:
-                return Handled.Yes;
+                return;
             case null:
-                throw new ArgumentNullException(nameof(effect));
+                missingCase = new ArgumentNullException(nameof(effect));
+                break;
         }
+
+        throw missingCase;
     }
 
     private void Persist(HardState state)
@@ -375,6 +377,13 @@ internal sealed class SimNode
             _stored = state;
             _mayLackTail = false;
         }
+    }
+
+    private void Truncate(long endOffset)
+    {
+        _world.Trace($"{Id} cuts off at {endOffset}");
+        Checker.Truncated(this, endOffset);
+        Log.TruncateTo(endOffset);
     }
 
     private void SendRead(SendEntries send)

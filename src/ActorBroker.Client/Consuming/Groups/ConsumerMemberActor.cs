@@ -194,36 +194,40 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         ScheduleHeartbeat(Pause());
     }
 
-    private Handled Execute(GroupEffect effect)
+    private void Execute(GroupEffect effect)
     {
         if (_membership.State is ConsumerMemberState.Member or ConsumerMemberState.Revoking)
         {
             Context.Parent.Tell(new MemberIdentityChanged(Identity));
         }
 
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (effect)
         {
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost) { Only = revoke.Only });
-                return Handled.Yes;
+                return;
             case GroupEffect.Assign assign:
                 _logging.Debug(
                     "Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, Identity));
-                return Handled.Yes;
+                return;
             case GroupEffect.BecomeClassic:
                 Context.Parent.Tell(new ClassicGroupNeeded(_topics));
-                return Handled.Yes;
+                return;
             case GroupEffect.Fail fail:
                 Context.Parent.Tell(new GroupFailed(fail.Error));
-                return Handled.Yes;
+                return;
             case GroupEffect.Nothing:
-                return Handled.Yes;
+                return;
             case GroupEffect.Send or GroupEffect.FindTopics or GroupEffect.JoinLater:
                 throw new InvariantException($"only a classic membership has the effect {effect}");
             case null:
-                throw new ArgumentNullException(nameof(effect));
+                missingCase = new ArgumentNullException(nameof(effect));
+                break;
         }
+
+        throw missingCase;
     }
 
     private GroupIdentity Identity => new(_membership.Epoch, _membership.MemberId);

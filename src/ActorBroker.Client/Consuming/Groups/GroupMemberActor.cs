@@ -58,25 +58,26 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PostStop() => _ended.Cancel();
 
-    private Handled Execute(GroupEffect effect)
+    private void Execute(GroupEffect effect)
     {
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (effect)
         {
             case GroupEffect.Send { Request: JoinGroup join }:
                 Ask<GroupJoined>(join, _settings.RebalanceTimeout + _cluster.Settings.RequestTimeout);
-                return Handled.Yes;
+                return;
             case GroupEffect.Send { Request: SyncGroup sync }:
                 Ask<GroupSynced>(sync, _settings.RebalanceTimeout + _cluster.Settings.RequestTimeout);
-                return Handled.Yes;
+                return;
             case GroupEffect.Send { Request: HeartbeatGroup heartbeat }:
                 SendHeartbeat(heartbeat);
-                return Handled.Yes;
+                return;
             case GroupEffect.FindTopics:
                 RefreshTopics(_cluster.View.Number);
-                return Handled.Yes;
+                return;
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost));
-                return Handled.Yes;
+                return;
             case GroupEffect.Assign assign:
                 (_lastResponseAt, _pause) = (Now, TimeSpan.Zero);
                 _logging.Debug(
@@ -84,21 +85,24 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
                     assign.Partitions.Length);
                 Context.Parent.Tell(
                     new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
-                return Handled.Yes;
+                return;
             case GroupEffect.JoinLater:
                 _pause = _cluster.Settings.MetadataBackoff.After(_pause);
                 Timers.StartSingleTimer(new JoinTick(), new JoinTick(), _pause);
-                return Handled.Yes;
+                return;
             case GroupEffect.Fail fail:
                 Context.Parent.Tell(new GroupFailed(fail.Error));
-                return Handled.Yes;
+                return;
             case GroupEffect.Nothing:
-                return Handled.Yes;
+                return;
             case GroupEffect.Send or GroupEffect.BecomeClassic:
                 throw new InvariantException($"a classic member can execute {effect}");
             case null:
-                throw new ArgumentNullException(nameof(effect));
+                missingCase = new ArgumentNullException(nameof(effect));
+                break;
         }
+
+        throw missingCase;
     }
 
     private void Ask<TReply>(ISessionRequest request, TimeSpan timeout)

@@ -253,36 +253,40 @@ internal sealed class PassivatedRaft(
         }
     }
 
-    private Handled Execute(Exchange exchange, RaftEffect effect)
+    private void Execute(Exchange exchange, RaftEffect effect)
     {
         var replica = exchange.Replica;
+        Exception missingCase;    // assigned only if the switch is exhaustive
         switch (effect)
         {
             case Send { Message: AppendRequest } when exchange.IsHeartbeatDue:
-                return Handled.Yes;    // skips a new leader's first heartbeat, because a heartbeat that also quiesces follows at once
+                return;    // skips a new leader's first heartbeat, because a heartbeat that also quiesces follows at once
             case Send { Message: InstallRequest } when exchange.Summary.Log.Remote is not null:
                 exchange.NeedsLog = true;    // the request must carry the producer state, which only the open log has
-                return Handled.Yes;
+                return;
             case Send send:
                 Send(exchange, send.Message);
-                return Handled.Yes;
+                return;
             case PersistHardState persist when persist.State.CommitHint == exchange.Summary.EndIndex:
                 Persist(exchange, persist.State);
-                return Handled.Yes;
+                return;
             case RoleChanged changed when (changed.Epoch, changed.Leader) != (replica.Role.Epoch, replica.Role.Leader):
                 replica.Role = replica.Role.WithoutIsr() with { Epoch = changed.Epoch, Leader = changed.Leader };
                 exchange.IsHeartbeatDue = changed.Role == RaftRole.Leader;
                 roles.Publish(replica, exchange.IsTransfer);
-                return Handled.Yes;
+                return;
             case RoleChanged or LeaderStartMoved:
-                return Handled.Yes;
+                return;
             case PersistHardState or SendEntries or ReadEntries or AppendProposed or AppendControl or AppendReceived or FlushLog
                 or TruncateLog or StartOver or CommitMoved or CommitForgotten or MembershipChanged or TransferAborted or SafetyViolated:
                 exchange.NeedsLog = true;
-                return Handled.Yes;
+                return;
             case null:
-                throw new ArgumentNullException(nameof(effect));
+                missingCase = new ArgumentNullException(nameof(effect));
+                break;
         }
+
+        throw missingCase;
     }
 
     private void Send(Exchange exchange, RaftMessage message)
