@@ -35,6 +35,9 @@ public sealed class MultiNodeProcess(
     /// <summary>Another program's .dll and its arguments, used from the next start on. Null uses the original program.</summary>
     public IReadOnlyList<string>? ProgramOverride { get; set; }
 
+    /// <summary>Empty for that of the test.</summary>
+    public string WorkingDirectory { get; init; } = "";
+
     public int ProcessId => Started.Id;
 
     private Process Started => _process ?? throw new MultiNodeException($"{role} has not been started");
@@ -52,6 +55,7 @@ public sealed class MultiNodeProcess(
 
         var start = new ProcessStartInfo("dotnet")
         {
+            WorkingDirectory = WorkingDirectory,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardOutputEncoding = Encoding.UTF8,

@@ -10,6 +10,13 @@ internal static class Tool
     /// <summary>This project's, because its output lacks those of the tool's assemblies that ASP.NET Core has.</summary>
     private static readonly string RuntimeConfig = Path.ChangeExtension(RoleProcess.Program, "runtimeconfig.json");
 
+    /// <summary>The arguments of <c>dotnet exec</c> that start it.</summary>
+    public static string[] Command => ["--runtimeconfig", RuntimeConfig, Program];
+
+    /// <summary>The same for the program behind <c>actorbroker query</c>.</summary>
+    public static string[] QueryCommand =>
+        ["--runtimeconfig", RuntimeConfig, Path.Combine(AppContext.BaseDirectory, "actorbroker-query.dll")];
+
     /// <summary>Asserts the exit code, and returns the last lines of the output.</summary>
     /// <param name="command">Its words, separated by spaces.</param>
     public static async Task<string> RunAsync(ClusterNode node, string command, int exitCode = 0)
@@ -23,7 +30,7 @@ internal static class Tool
     {
         await using var tool = new MultiNodeProcess("tool", Program, [], Path.Combine(node.Folder, "tool.log"))
         {
-            ProgramOverride = ["--runtimeconfig", RuntimeConfig, Program, .. words, "--bootstrap", $"127.0.0.1:{node.KafkaPort}"],
+            ProgramOverride = [.. Command, .. words, "--bootstrap", $"127.0.0.1:{node.KafkaPort}"],
         };
         tool.Start();
         return (await tool.EndAsync(Cluster.TimeLimit), tool.Tail());

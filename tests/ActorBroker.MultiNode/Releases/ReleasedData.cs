@@ -1,6 +1,3 @@
-using System.IO.Compression;
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
@@ -8,164 +5,88 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.MultiNode.Conducting;
 using ActorBroker.Tests.Support;
-using Akka.Actor;
 
-namespace ActorBroker.MultiNode.Specs;
+namespace ActorBroker.MultiNode.Releases;
 
-/// <summary>Each release adds a node's data folder to the repository as <c>release-VERSION.zip</c>, and all later versions must read it.
-/// After setting a new version in Directory.Build.props, run <c>ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.MultiNode --filter
-/// ReleasedData</c>, and build again.</summary>
-public sealed class ReleasedDataSpec
+/// <summary>What clients have stored in the fixtures of single nodes and of clusters. Each writer has a verifier.</summary>
+internal static class ReleasedData
 {
-    private const string Prefix = "release-";
-    private const string ReleaseCandidateZip = $"{Prefix}1.0.0-rc.1.zip";
-    private const string Reminders = "reminders";
-    private const string Accounts = "accounts";
-    private const string Drafts = "drafts";
-    private const string People = "people";
+    public const string Reminders = "reminders";
+    public const string Accounts = "accounts";
+    public const string Drafts = "drafts";
+    public const string People = "people";
     private const int Partitions = 2;
     private const int Orders = 40;
     private static readonly TopicPartition Payments = new("payments", 0);
     private static readonly QuotaEntity Reports = new("client-id", "reports");
     private static readonly AccessRule Rule = new(ResourceKind.Topic, "orders", false, "User:shop", "*", AccessOperation.Write, true);
 
-    public static TheoryData<string> Releases =>
-        [.. typeof(ReleasedDataSpec).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))];
+    public static Dictionary<string, string> KeptForEver => new() { ["retention.ms"] = "-1" };
 
-    private static string Version =>
-        typeof(BrokerNode).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
-
-    [Fact]
-    public async Task A_data_fixture_exists_for_the_current_version()
+    /// <summary>What every release can store: records in each codec, committed offsets, and a deleted topic.</summary>
+    public static async Task WriteOrdersAsync(BrokerClient client, BrokerAdmin admin)
     {
-        var name = $"{Prefix}{Version}.zip";
-        if (Environment.GetEnvironmentVariable("ACTORBROKER_REGENERATE") == "1")
-        {
-            using var folder = new TemporaryFolder();
-            var data = Path.Combine(folder.Path, "data");
-            await WithNodeAsync(data, WriteAsync);
-            await WithNodeAsync(data, WriteKeysAsync);
-            await WithNodeAsync(data, WriteNewerAsync);
-            await WithNodeAsync(data, WriteHiddenAsync);
-            await WithNodeAsync(data, WriteErasuresAsync);
-
-            // The reserves only occupy space, with megabytes of random bytes that no archive can shrink.
-            foreach (var reserve in new DirectoryInfo(data).GetFiles("*.reserve"))
-            {
-                await File.WriteAllBytesAsync(reserve.FullName, new byte[reserve.Length]);
-            }
-
-            var zip = Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", "Data", name);
-            File.Delete(zip);
-            ZipFile.CreateFromDirectory(data, zip, CompressionLevel.SmallestSize, includeBaseDirectory: false);
-            return;
-        }
-
-        Assert.Contains(name, typeof(ReleasedDataSpec).Assembly.GetManifestResourceNames());
-    }
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Data_of_each_release_is_readable_and_writable(string release)
-    {
-        using var folder = new TemporaryFolder();
-        var data = Path.Combine(folder.Path, "data");
-        await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
-        string[] topics = release == ReleaseCandidateZip
-            ? ["orders", "payments", "state"]
-            : ["__connect.main.descriptions", .. IsAtLeast(release, 1, 3) ? [Accounts] : Array.Empty<string>(),
-                .. IsAtLeast(release, 1, 5) ? [Drafts] : Array.Empty<string>(),
-                "orders", "payments", .. IsAtLeast(release, 1, 4) ? [People] : Array.Empty<string>(), Reminders, "state"];
-        await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));
-        await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));    // rereads what this version stored
-        if (release != ReleaseCandidateZip)
-        {
-            await WithNodeAsync(data, VerifyNewerAsync);
-        }
-
-        if (IsAtLeast(release, 1, 3))
-        {
-            await WithNodeAsync(data, VerifyKeysAsync);
-        }
-
-        if (IsAtLeast(release, 1, 4))
-        {
-            await WithNodeAsync(data, VerifyErasuresAsync);
-        }
-
-        if (IsAtLeast(release, 1, 5))
-        {
-            await WithNodeAsync(data, VerifyHiddenAsync);
-        }
-    }
-
-    private static bool IsAtLeast(string release, int major, int minor) =>
-        System.Version.Parse(Path.GetFileNameWithoutExtension(release).Split('-')[1]) >= new Version(major, minor);
-
-    private static async Task WithNodeAsync(string data, Func<BrokerClient, BrokerAdmin, Task> work)
-    {
-        // The fixtures' committed offsets and trash get older than the default retentions.
-        var options = new BrokerNodeOptions
-        {
-            DataFolder = data,
-            Set = ["broker.groups.offsets-retention=3650d", "broker.cluster.trash-retention=3650d"],
-        };
-        await using var node = await BrokerNode.StartAsync(options);
-        using var system = ActorSystem.Create(
-            "application", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
-        using var admin = new BrokerAdmin(node.Bootstrap);
-        await work(BrokerClient.Get(system), admin);
-        await system.Terminate();
-    }
-
-    private static async Task WriteAsync(BrokerClient client, BrokerAdmin admin)
-    {
-        await admin.CreateTopicAsync(new NewTopic("gone", Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        await admin.CreateTopicAsync(new NewTopic("gone", Configs: KeptForEver));
         await using (var writer = client.CreateProducer<string, string>())
         {
             await writer.SendAsync(new ProducerRecord<string, string>("gone", "key", "deleted"));
         }
 
         await admin.DeleteTopicAsync("gone");
-        await admin.CreateTopicAsync(
-            new NewTopic("orders", Partitions, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
-        await admin.CreateTopicAsync(new NewTopic("state", Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
-        await admin.CreateTopicAsync(new NewTopic(Payments.Topic));
-        await admin.AlterQuotaAsync([Reports], new Dictionary<string, double> { ["consumer_byte_rate"] = 1e6 });
+        await admin.CreateTopicAsync(new NewTopic("orders", Partitions, Configs: KeptForEver));
         var compression = Enum.GetValues<CompressionCodec>();
         for (var order = 0; order < Orders; order++)
         {
             await using var producer = client.CreateProducer(
                 new ProducerOptions<string, string> { Compression = compression[order % compression.Length] });
             await producer.SendAsync(
-                new ProducerRecord<string, string>(
-                    "orders", $"customer {order % 7}", $"order {order}")
+                new ProducerRecord<string, string>("orders", $"customer {order % 7}", $"order {order}")
                 {
                     Partition = order % Partitions,
                     Timestamp = DateTimeOffset.UnixEpoch.AddDays(20_000 + order),
                 });
-            await producer.SendAsync(new ProducerRecord<string, string>("state", $"customer {order % 7}", $"order {order}"));
         }
 
         await admin.AlterGroupOffsetsAsync(
             "billing", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(8), [new("orders", 1)] = new(12) });
+    }
+
+    public static async Task VerifyOrdersAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        Assert.Equal("-1", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "retention.ms").Value);
+        Assert.Equal(
+            [8, 12],
+            (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
+        await VerifyRecordsOfOrdersAsync(client, "orders");
+    }
+
+    public static async Task VerifyRecordsOfOrdersAsync(BrokerClient client, string topic)
+    {
+        var orders = await ReadAsync(client, [.. Enumerable.Range(0, Partitions).Select(number => new TopicPartition(topic, number))]);
+        Assert.Equal(
+            Enumerable.Range(0, Orders).Select(order => $"customer {order % 7}: order {order}"),
+            orders.OrderBy(record => record.Timestamp).Select(record => $"{record.Key}: {record.Value}"));
+    }
+
+    /// <summary>What format 1 adds: a compacted topic, transactions and a quota.</summary>
+    public static async Task WritePaymentsAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        await admin.CreateTopicAsync(new NewTopic("state", Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
+        await admin.CreateTopicAsync(new NewTopic(Payments.Topic, Configs: KeptForEver));
+        await admin.AlterQuotaAsync([Reports], new Dictionary<string, double> { ["consumer_byte_rate"] = 1e6 });
+        await using var producer = client.CreateProducer<string, string>();
+        for (var order = 0; order < Orders; order++)
+        {
+            await producer.SendAsync(new ProducerRecord<string, string>("state", $"customer {order % 7}", $"order {order}"));
+        }
+
         await PayAsync(client, "paid", isCommitted: true);
         await PayAsync(client, "refused", isCommitted: false);
     }
 
-    private static async Task VerifyAsync(BrokerClient client, BrokerAdmin admin, string[] topics)
+    public static async Task VerifyPaymentsAsync(BrokerClient client, BrokerAdmin admin)
     {
-        Assert.Equal(topics, (await admin.ListTopicsAsync()).Select(topic => topic.Name).Order(StringComparer.Ordinal));
-        Assert.Equal("-1", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "retention.ms").Value);
         Assert.Equal(1e6, Assert.Single(await admin.ListQuotasAsync()).Limits["consumer_byte_rate"]);
-        Assert.Equal(
-            [8, 12],
-            (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
-
-        var orders = await ReadAsync(client, [.. Enumerable.Range(0, Partitions).Select(number => new TopicPartition("orders", number))]);
-        Assert.Equal(
-            Enumerable.Range(0, Orders).Select(order => $"customer {order % 7}: order {order}"),
-            orders.OrderBy(record => record.Timestamp).Select(record => $"{record.Key}: {record.Value}"));
         var state = (await ReadAsync(client, [new("state", 0)])).GroupBy(record => record.Key)
             .Select(records => $"{records.Key}: {records.Last().Value}");
         Assert.Equal(
@@ -179,19 +100,19 @@ public sealed class ReleasedDataSpec
     }
 
     /// <summary>Writes data that the release candidate could not store. The delayed record is still pending when the node stops.</summary>
-    private static async Task WriteNewerAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task WriteNewerAsync(BrokerClient client, BrokerAdmin admin)
     {
         await admin.SetPasswordAsync("shop", "pencil");
         await admin.CreateAclsAsync([Rule]);
-        await new ConnectorCatalog(client)
-            .PutAsync(new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders" }));
-        await admin.CreateTopicAsync(new NewTopic(Reminders, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        await new ConnectorCatalog(client).PutAsync(
+            new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders", ["to"] = "lake" }));
+        await admin.CreateTopicAsync(new NewTopic(Reminders, Configs: KeptForEver));
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync(new ProducerRecord<string, string>(Reminders, "alice", "pay").DeliverAfter(TimeSpan.FromSeconds(20)));
         Assert.Empty(await ReadAsync(client, [new(Reminders, 0)]));
     }
 
-    private static async Task VerifyNewerAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task VerifyNewerAsync(BrokerClient client, BrokerAdmin admin)
     {
         Assert.Equal("shop", Assert.Single(await admin.ListUsersAsync()).Key);
         Assert.Equal(Rule, Assert.Single(await admin.ListAclsAsync()));
@@ -203,7 +124,7 @@ public sealed class ReleasedDataSpec
     }
 
     /// <summary>The first key's only record is deleted, so its version is stored without a record.</summary>
-    private static async Task WriteKeysAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task WriteKeysAsync(BrokerClient client, BrokerAdmin admin)
     {
         await admin.CreateTopicAsync(
             new NewTopic(Accounts, Configs: new Dictionary<string, string> { ["key.index"] = "true", ["retention.ms"] = "-1" }));
@@ -213,7 +134,7 @@ public sealed class ReleasedDataSpec
         await admin.DeleteRecordsAsync(new TopicPartition(Accounts, 0), new Offset(1));
     }
 
-    private static async Task VerifyKeysAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task VerifyKeysAsync(BrokerClient client, BrokerAdmin admin)
     {
         var (accounts, closed, open) = (client.Keys(Accounts), "closed"u8.ToArray(), "open"u8.ToArray());
         var history = (await accounts.ReadAsync(open, 1, 10)).Records;
@@ -224,7 +145,7 @@ public sealed class ReleasedDataSpec
     }
 
     /// <summary>The first erasure is applied. The second one is still pending when the node stops.</summary>
-    private static async Task WriteErasuresAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task WriteErasuresAsync(BrokerClient client, BrokerAdmin admin)
     {
         await admin.CreateTopicAsync(
             new NewTopic(People, Configs: new Dictionary<string, string> { ["key.index"] = "true", ["retention.ms"] = "-1" }));
@@ -239,7 +160,7 @@ public sealed class ReleasedDataSpec
         Assert.Equal(["bob", "cy"], (await ReadAsync(client, [new(People, 0)])).Select(record => record.Key));
     }
 
-    private static async Task VerifyErasuresAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task VerifyErasuresAsync(BrokerClient client, BrokerAdmin admin)
     {
         foreach (var name in (string[])["ann", "bob"])
         {
@@ -253,7 +174,7 @@ public sealed class ReleasedDataSpec
     }
 
     /// <summary>A hidden topic and its live namesake, each with a committed offset of the same group.</summary>
-    private static async Task WriteHiddenAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task WriteHiddenAsync(BrokerClient client, BrokerAdmin admin)
     {
         await CreateAsync("old 1", "old 2");
         await admin.DeleteTopicAsync(Drafts);
@@ -261,14 +182,14 @@ public sealed class ReleasedDataSpec
 
         async Task CreateAsync(params string[] values)
         {
-            await admin.CreateTopicAsync(new NewTopic(Drafts, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+            await admin.CreateTopicAsync(new NewTopic(Drafts, Configs: KeptForEver));
             await using var producer = client.CreateProducer<string, string>();
             foreach (var value in values) await producer.SendAsync(new ProducerRecord<string, string>(Drafts, "key", value));
             await admin.AlterGroupOffsetsAsync("editors", new Dictionary<TopicPartition, Offset> { [new(Drafts, 0)] = new(values.Length) });
         }
     }
 
-    private static async Task VerifyHiddenAsync(BrokerClient client, BrokerAdmin admin)
+    public static async Task VerifyHiddenAsync(BrokerClient client, BrokerAdmin admin)
     {
         using var logs = new TemporaryFolder();
         var entries = await RunToolAsync("list");
@@ -314,7 +235,7 @@ public sealed class ReleasedDataSpec
         }
     }
 
-    private static async Task<List<ConsumeResult<string, string>>> ReadAsync(BrokerClient client, TopicPartition[] partitions)
+    public static async Task<List<ConsumeResult<string, string>>> ReadAsync(BrokerClient client, TopicPartition[] partitions)
     {
         List<ConsumeResult<string, string>> records = [];
         await using var consumer = client.CreateConsumer(
@@ -328,6 +249,4 @@ public sealed class ReleasedDataSpec
 
         return records;
     }
-
-    private static string ThisFile([CallerFilePath] string path = "") => path;
 }

@@ -3,7 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Log;
 using Akka.Actor;
 
-namespace ActorBroker.MultiNode.Specs;
+namespace ActorBroker.MultiNode.Releases;
 
 /// <summary>Verifies <c>format-4.zip</c>, a data folder in the on-disk format of release 1.1.0. It holds Raft control entries, passivated
 /// replicas, a share group, a read-only topic that a cluster link copies, and a copied topic that was promoted to a writable one.</summary>

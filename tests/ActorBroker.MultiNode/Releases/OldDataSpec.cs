@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
-namespace ActorBroker.MultiNode.Specs;
+namespace ActorBroker.MultiNode.Releases;
 
 /// <summary>Data folders of earlier versions. <c>before-replicas.zip</c> is from the last version without replication: one folder for each
 /// of three gracefully stopped nodes. It has 60 records in topic orders, 20 in topic payments (read by group billing), a partition that was

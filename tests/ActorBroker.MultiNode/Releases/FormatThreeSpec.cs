@@ -3,7 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
 
-namespace ActorBroker.MultiNode.Specs;
+namespace ActorBroker.MultiNode.Releases;
 
 /// <summary>Opens a data folder that was written in on-disk format 3. The fixture holds what that format adds: group settings, and the
 /// ACLs, quotas and topic settings that format 2 rejects.</summary>
