@@ -2,7 +2,6 @@ using ActorBroker.Connect;
 using ActorBroker.Storage;
 using ActorBroker.Tables;
 using ActorBroker.Tables.Catalogs;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Node;
@@ -36,7 +35,6 @@ internal sealed class NodeWorker : IAsyncDisposable
         var tables = new TableContext(node.Bucket.Store, writers)
         {
             AfterCommit = _catalog is null ? null : _catalog.PublishAsync,
-            SupportsEngineLocations = () => node.Metadata.Current.Supports(ClusterFeature.EngineLocations),
             WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
         };
         var options = settings.ToOptions() with { Worker = $"node {node.NodeId}", Clock = client.Clock };

@@ -72,17 +72,8 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
     public override Task RemoveAsync(CancellationToken ct) => tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);
 
     /// <summary>Whether the topic is in the trash. Its table continues after an undelete, and may have the only copy of old rows.</summary>
-    private async Task<bool> IsHiddenAsync(CancellationToken ct)
-    {
-        try
-        {
-            return await context.Client.Admin.FindTopicAsync(TrashNames.HiddenNameOf(_topic, _topicId), ct) is not null;
-        }
-        catch (BrokerException refusal) when (refusal.Error == SessionError.InvalidTopicName)
-        {
-            return false;    // release 1.4.0 knows no hidden names
-        }
-    }
+    private async Task<bool> IsHiddenAsync(CancellationToken ct) =>
+        await context.Client.Admin.FindTopicAsync(TrashNames.HiddenNameOf(_topic, _topicId), ct) is not null;
 
     private async Task<(TopicDescription Topic, TableOptions Options)?> FindAsync(CancellationToken ct) =>
         await context.Client.Admin.FindTopicAsync(_topic, ct) is { } topic && topic.Id == _topicId

@@ -15,11 +15,6 @@ internal sealed class TableContext(IObjectStore store, int concurrencyMax = 1)
 
     public IObjectStore Store => store;
 
-    /// <summary>Whether every node can open a table at the store's <see cref="IObjectStore.EngineLocation"/>.</summary>
-    public Func<bool> SupportsEngineLocations { get; init; } = () => true;
-
-    public string RootOfNewTables => SupportsEngineLocations() ? store.EngineLocation : store.Location;
-
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
     public long CachedKeyBytesMax { get; init; } = 128 * ByteSizes.MiB;

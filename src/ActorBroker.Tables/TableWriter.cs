@@ -54,7 +54,7 @@ internal sealed class TableWriter : IDisposable
     {
         var id = tableContext.NewId();
         var parent = TableFolder.ParentOf(TableNames.ConnectorOf(options.Topic, options.TopicId));
-        var location = $"{tableContext.RootOfNewTables}/{parent}/{id:N}";
+        var location = $"{tableContext.Store.EngineLocation}/{parent}/{id:N}";
         var folder = new TableFolder(tableContext.Store, location, tableContext.NewId());
         var table = new TableWriter(tableContext, folder, TableMetadata.Create(id, location, options), clock);
         table.Apply(options);

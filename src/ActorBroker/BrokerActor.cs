@@ -128,7 +128,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), RemoteControllers.TransportName);
         _clock = Context.ActorOf(ClockActor.Props(self, storage, image, transport, events), "clock");
         _diskSpeed = Context.ActorOf(DiskSpeedActor.Props(self, storage, image, transport, events), "disk-speed");
-        _controller = StartController(node, environment, new(Self, partitions, transport, watch, image, directory, storage, peers));
+        _controller = StartController(node, environment, new(Self, partitions, transport, image, directory, storage, peers));
         var (groups, metadata, served) =
             (settings.Groups with { NewId = environment.NewId, Events = events }, MetadataForClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");

@@ -7,7 +7,6 @@ using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -92,9 +91,7 @@ internal sealed class NodeSecurity
             _settings.Authentication.Tokens is { Keys: { IsFile: false } url } ? new TokenKeysFile(files, dataFolder, url, Warn) : null);
         if (_settings.Authentication.Tokens?.GroupsClaim is not null)
         {
-            // An older node would ignore a group's deny, and a rollback would end it.
-            var tooEarly = ClusterFeature.GroupAcls.Refusal;
-            _access = _access with { WhyGroupsAreIgnored = () => image.Current.Supports(ClusterFeature.GroupAcls) ? null : tooEarly };
+            _access = _access with { WhyGroupsAreIgnored = null };
         }
 
         if (_settings is { IsAudited: true, IsAuditTopicAuto: true })

@@ -90,8 +90,7 @@ internal sealed class Runner(Options options)
         return failures;
     }
 
-    private static Step[] TriggersOf(StoredScript known, Script script, ScriptRun run) =>
-        known.TriggersIn(script, run.Violations, run.TakenWhenFinalized);
+    private static Step[] TriggersOf(StoredScript known, Script script, ScriptRun run) => known.TriggersIn(script, run.Violations);
 
     private int Shrink(Script script, ScriptRun run)
     {

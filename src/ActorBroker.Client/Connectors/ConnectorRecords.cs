@@ -51,7 +51,7 @@ public enum ConnectorState
 public sealed record ConnectorLag(long Amount, string Unit, string? Alarm = null)
 {
     /// <summary>What the connector or one of its snapshots waits for, such as a lock in its database, or null. Unlike an alarm, a wait
-    /// ends by itself. Workers report it once the cluster's upgrade to 1.5.0 is finalized.</summary>
+    /// ends by itself.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Waiting { get; init; }
 }

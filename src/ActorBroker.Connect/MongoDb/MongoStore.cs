@@ -26,7 +26,6 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
     private readonly RowDocuments _documents = new(context.Settings);
     private readonly Dictionary<string, WaitingDocuments> _waiting = [];
     private readonly Dictionary<string, TtlIndexes?> _ttl = [];
-    private readonly UpgradeGate _upgrade = new(context.Client);
     private bool _hasTransactions;
 
     /// <summary>The limit of a collection's <see cref="WaitingDocuments"/>, because every batch tries them all.</summary>
@@ -252,7 +251,6 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
     private async Task AllowWaitingAsync(StoreChange change, WaitingDocuments waiting, BsonValue id, CancellationToken ct)
     {
-        await _upgrade.AllowWaitingAsync($"collection {change.Target}", change.Row.Record.Topic, ct);
         if (await waiting.CountOthersAsync(change.Row, id, ct) < WaitingMax) return;
         throw new FormatException($"collection {change.Target} has another document with its unique value, or with its key in another "
             + $"spelling, and only {WaitingMax} documents can wait: drop the unique index, or the collection with its collation");

@@ -32,7 +32,6 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
     private readonly SourceResources _resources = new(workerContext.Client, workerContext.Catalog, description);
     private readonly LossCopies _copies = new(workerContext.Client, workerContext.Catalog, description);
-    private bool _reportsWaits;
 
     private MaskWatch Masks => field ??= new(_resources);
 
@@ -92,7 +91,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                         sink.Batching.Linger)
                     : connector is SelfRunningConnector selfRunning ? await selfRunning.MeasureAsync(offsets, limit.Token)
                     : await StopOf(common).MeasureAsync((SourceConnector)connector, offsets, isIdle, limit.Token);
-                if (measured.Lag is { Waiting: not null } lag && (isPaused || !await MayReportWaitsAsync(limit.Token)))
+                if (measured.Lag is { Waiting: not null } lag && isPaused)
                 {
                     measured = measured with { Lag = lag with { Waiting = null } };
                 }
@@ -154,20 +153,6 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         var run = new SourceRun(
             source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written, common.DeadLetterTopic);
         return StopOf(common).RunAsync(run, transactions, ct);
-    }
-
-    private async Task<bool> MayReportWaitsAsync(CancellationToken ct)
-    {
-        try
-        {
-            return _reportsWaits = _reportsWaits
-                || await UpgradeGate.AllowsStatusWaitsAsync(workerContext.Client.Admin, workerContext.Catalog.Statuses.Name, ct);
-        }
-        catch (Client.BrokerException)
-        {
-            // A worker that may not describe the nodes still reports its lag.
-            return false;
-        }
     }
 
     private SourceStop StopOf(CommonSettings common) => new(workerContext.Catalog, description, common);

@@ -16,7 +16,6 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     private readonly ISqlTarget _target;
     private readonly SqlRows _rows;
     private readonly SourceTypes _sourceTypes;
-    private readonly UpgradeGate _upgrade;
     private readonly string _name;
     private readonly string _connectorId;
     private readonly HashSet<string> _claimed = [];
@@ -39,7 +38,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 throw new ConnectorException($"the database has the unknown prefix {prefix}:. Write {Forms}"),
             _ => new PostgresTarget(context),
         };
-        (_rows, _upgrade) = (new(context.Settings, _target is PostgresTarget), new(context.Client));
+        _rows = new(context.Settings, _target is PostgresTarget);
 
         // A column that cannot be widened later must begin as wide as possible.
         _sourceTypes = new(_rows, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
@@ -134,8 +133,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await StoreAsync(isShared ? throw new ExclusiveAccessException() : WaitingOf(table), 0, text, ct);
     }
 
-    /// <returns>Whether rows still wait.</returns>
-    private async Task<bool> WriteWaitingAsync(
+    private async Task WriteWaitingAsync(
         string table, IDictionary<string, string> sinkState, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
     {
         var stored = (await ReadAsync(WaitingOf(_table = table), ct)).Text;
@@ -148,7 +146,6 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         };
         await write(new(_target, table, writer, waiting, _ages.GetValueOrDefault(table) ?? (_ages[table] = new())));
         await StoreWaitingAsync(table, stored, waiting, isShared, ct);
-        return waiting.Count > 0;
     }
 
     /// <summary>Releases all locks if the work has to wait for one, so that neither the application nor the other tables wait too.
@@ -200,7 +197,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
     {
-        Dictionary<string, string> topicsWaiting = [];
+        HashSet<string> tablesWaiting = [];
         foreach (var partition in _rows.Of(batch).GroupBy(row => row.Record.TopicPartition))
         {
             var targets = partition.GroupBy(row => batch.TargetOf(row.Record)).ToDictionary(rows => rows.Key, rows => rows.ToArray());
@@ -231,8 +228,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 };
                 await writer.WriteAsync([.. rows.Where(row => row.Record.Offset.Value >= next)], ct);
                 await StoreWaitingAsync(table, waiting, writer.Waiting, isShared, ct);
-                if (writer.Waiting?.Count > 0) topicsWaiting[table] = partition.Key.Topic;
-                else topicsWaiting.Remove(table);
+                if (writer.Waiting?.Count > 0) tablesWaiting.Add(table);
+                else tablesWaiting.Remove(table);
                 if (await _target.DescribeAsync(table, ct) is not { } after) continue;
                 var accepted = Array.FindAll(rows, row => !rejected.ContainsKey(row.Record.Offset.Value));
                 history.Store(after, end, accepted);
@@ -250,10 +247,9 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         }
 
         // Only now, because the delete that a row waits for is usually in another partition of the same batch.
-        foreach (var (table, topic) in topicsWaiting)
+        foreach (var table in tablesWaiting)
         {
-            var stillWaits = await WriteWaitingAsync(table, sinkState, rows => rows.AfterBatchAsync(ct), isShared, ct);
-            if (stillWaits) await _upgrade.AllowWaitingAsync($"table {table}", topic, ct);
+            await WriteWaitingAsync(table, sinkState, rows => rows.AfterBatchAsync(ct), isShared, ct);
         }
     }
 

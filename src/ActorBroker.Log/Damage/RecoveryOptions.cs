@@ -31,10 +31,6 @@ internal sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax =
     /// also exposes an older copy of that folder. The owner deletes it together with the log. Null keeps it in the folder.</summary>
     public string? WrittenEndPath { get; init; }
 
-    /// <summary>For a log that is opened without a <see cref="WrittenEndPath"/>. It is called at each write until it returns such a path,
-    /// and the note then moves there.</summary>
-    public Func<string?>? LaterWrittenEndPath { get; init; }
-
     /// <summary>An earlier value of <see cref="PartitionLog.Facts"/>. It replaces the files that are missing, damaged or older.</summary>
     public byte[]? Facts { get; init; }
 

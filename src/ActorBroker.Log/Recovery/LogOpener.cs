@@ -49,7 +49,7 @@ internal sealed class LogOpener
         if (options is not null && files.FolderExists(repaired)) files.DeleteFolder(repaired);
         _inventory = FolderInventory.Read(files, folder);
         _hadCutDamage = _inventory.HasLostTail && LostTail.HasCutDamage(files, folder);
-        (_facts, _writtenEnd) = (LogFacts.Of(options), new(files, folder, options?.WrittenEndPath, options?.LaterWrittenEndPath));
+        (_facts, _writtenEnd) = (LogFacts.Of(options), new(files, folder, options?.WrittenEndPath));
         var outsideNote = options?.WrittenEndPath is null ? null : _writtenEnd.Read();
         _note = outsideNote ?? (_inventory.HasWrittenEnd ? new WrittenEnd(files, folder, outside: null).Read() : null);
 

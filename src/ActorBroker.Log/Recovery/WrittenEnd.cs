@@ -7,8 +7,7 @@ namespace ActorBroker.Log;
 /// <remarks>Owner: the log. Inside the log's folder, the file exists only from the first write until the log is closed or recovered.
 /// Outside, it lasts as long as the log, and also holds the committed offset.</remarks>
 /// <param name="outside">See <see cref="RecoveryOptions.WrittenEndPath"/>.</param>
-/// <param name="laterOutside">See <see cref="RecoveryOptions.LaterWrittenEndPath"/>.</param>
-internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside, Func<string?>? laterOutside = null) : IDisposable
+internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside) : IDisposable
 {
     public const string FileName = "written-end.checkpoint";
 
@@ -60,12 +59,6 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     /// <summary>The offsets must not claim more than the segments have. Only the first call allocates.</summary>
     public void Write(LogOffsets offsets, LeaderEpoch epoch)
     {
-        if (outside is null && laterOutside?.Invoke() is { } path)
-        {
-            Dispose();
-            outside = path;
-        }
-
         _epoch = epoch;
         _file ??= files.Open(FilePath);
         _hasFileInside |= outside is null;

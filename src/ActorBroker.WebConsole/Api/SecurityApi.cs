@@ -68,7 +68,7 @@ internal static class SecurityApi
     public static Task CreateAclsAsync(ApiCall call, Acl[] acls)
     {
         var rules = RulesOf(call, acls);
-        var whyIgnored = AccessOf(call).WhyGroupsAreIgnored();
+        var whyIgnored = AccessOf(call).WhyGroupsAreIgnored;
         var problems = rules.Select(rule => GroupAcls.FindProblem(rule, whyIgnored) ?? WildcardIn(rule));
         return problems.OfType<string>().FirstOrDefault() is { } problem
             ? throw Refusal.BadRequest($"No ACL was added: {problem}.")

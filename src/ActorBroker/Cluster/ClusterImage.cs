@@ -141,7 +141,7 @@ internal sealed record ClusterImage(
     }
 
     /// <summary>Whether every current and future node understands the feature's peer messages and records.</summary>
-    internal bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
+    internal bool Supports(ClusterFeature feature) => ClusterVersion >= feature.Version;
 
     /// <summary>The image without its hidden topics. The controller and the replicas treat those like all others.</summary>
     internal ClusterImage ForClients() =>

@@ -18,7 +18,7 @@ internal sealed record GroupConfigured(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? AssignmentIntervalMs { get; init; }
 
-    /// <summary>A share group's settings by name; null for none. Since <see cref="Versions.ClusterFeature.ShareGroups"/>.</summary>
+    /// <summary>A share group's settings by name; null for none.</summary>
     [JsonPropertyName("Share")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Share { get; init; }

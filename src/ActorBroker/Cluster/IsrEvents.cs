@@ -10,8 +10,7 @@ internal sealed record NodeStarted(
     [property: JsonPropertyName("Process")] int Process,
     [property: JsonPropertyName("IsEmpty")] bool IsEmpty) : IMetadataEvent
 {
-    /// <summary>The directory that the node had before, if <see cref="IsEmpty"/>. Empty before
-    /// <see cref="Versions.ClusterFeature.ReturningDirectories"/>.</summary>
+    /// <summary>The directory that the node had before, if <see cref="IsEmpty"/>. Empty before metadata version 13.</summary>
     [JsonPropertyName("FormerFolder")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Guid FormerFolder { get; init; }

@@ -21,7 +21,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 
-    private bool KeepsIsr => Image.Supports(ClusterFeature.IsrResets);
+    private bool KeepsIsr => Image.ClusterVersion >= ReplayVersions.LastingIsr;
 
     public static MetadataState From(StoredCluster snapshot, long version)
     {
@@ -75,7 +75,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         ClusterVersion = Image.ClusterVersion,
         NodeSettings = Image.Agreed.Nodes.IsEmpty ? null : [.. Image.Agreed.Nodes],
         Trash = Image.Trash.IsEmpty ? null : [.. Image.Trash.Values],
-        DeletedTopics = Image.Supports(ClusterFeature.Trash) ? [.. Image.Deleted.InOrder] : null,
+        DeletedTopics = Image.ClusterVersion >= ReplayVersions.ListedDeletions ? [.. Image.Deleted.InOrder] : null,
         IsrResetCount = Image.IsrResetCount,
         ReplicasWithLostLog = Image.Topics.Values.SelectMany(LostLogsOf).ToArray() is [_, ..] lostLogs ? lostLogs : null,
         Balanced = Image.Topics.Values.SelectMany(PartitionsBalanced.In).ToArray() is [_, ..] balanced ? balanced : null,

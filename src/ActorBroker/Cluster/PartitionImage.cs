@@ -159,8 +159,8 @@ internal sealed record PartitionImage(
         : this;
 
     /// <summary>The partition in a new epoch. The election has shown that the leader holds every committed record.</summary>
-    /// <param name="keepsIsr">False before <see cref="Versions.ClusterFeature.IsrResets"/>, when every epoch began with all replicas in the
-    /// ISR.</param>
+    /// <param name="keepsIsr">False before <see cref="Versions.ReplayVersions.LastingIsr"/>, when every epoch began with all replicas in
+    /// the ISR.</param>
     internal PartitionImage WithLeader(NodeId leader, LeaderEpoch epoch, bool keepsIsr)
     {
         var elected = this with { Leader = leader, Epoch = epoch };

@@ -3,8 +3,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>A peer RPC of schema validation. Sent only for validated topics, which need
-/// <see cref="Versions.ClusterFeature.SchemaValidation"/> on all nodes.</summary>
+/// <summary>A peer RPC of schema validation.</summary>
 internal interface ISchemaRpc : ICoordinatorRpc;
 
 /// <summary>Request to the leader of the schema registry's topic for its batches from an offset on. Answered by

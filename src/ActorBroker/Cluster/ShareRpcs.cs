@@ -9,7 +9,7 @@ internal sealed record ShareKey(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
     [property: JsonPropertyName("Partition")] int Partition);
 
-/// <summary>A peer RPC of share groups. Sent only in a cluster with <see cref="Versions.ClusterFeature.ShareGroups"/>.</summary>
+/// <summary>A peer RPC of share groups.</summary>
 internal interface IShareRpc : ICoordinatorRpc;
 
 /// <summary>

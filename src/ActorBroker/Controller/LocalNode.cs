@@ -13,7 +13,6 @@ internal sealed record LocalNode(
     IActorRef Broker,
     IActorRef Partitions,
     IActorRef Transport,
-    IActorRef PeerWatch,
     PublishedImage Published,
     PartitionDirectory Directory,
     NodeStorage Storage,

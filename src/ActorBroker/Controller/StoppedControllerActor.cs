@@ -7,7 +7,6 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Controller;
@@ -17,7 +16,6 @@ namespace ActorBroker.Controller;
 internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan WakeInterval = TimeSpan.FromSeconds(10);
 
     private readonly ControllerSettings _settings;
     private readonly LocalNode _node;
@@ -51,10 +49,6 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         Receive<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
         Receive<GroupChanged>(done => SendToLeader(
             new ReportReassignmentReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, settings.Node.Id.Value))));
-
-        // This node cannot follow a metadata leader of release 1.0.0, so it may never learn that it is the first leader of a new partition.
-        // The other replicas are quiesced and wait for it, so it ends its heartbeat sessions with them to make them hold an election.
-        Receive<EndSessions>(_ => MetadataLeader is not null && !CanObserve, node.PeerWatch.Forward);
         ReceiveAny(_ => { });    // everything else needs the metadata log, and its sender retries or times out
 
         void Refuse(RequestId id) => Sender.Tell(new ControllerRefused(id, ControllerError.StorageFailed, reason));
@@ -79,10 +73,8 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
             ? link
             : null;
 
-    /// <summary>Whether this node can fetch metadata from the leader. The leader's version must support it, and this node must have
-    /// published an image: without one it is not registered, and fails to start.</summary>
-    private bool CanObserve =>
-        Image.Version > 0 && ClusterFeature.MetadataFetches.IsIn(_links.Find(_node.Published.Leader.Value)?.EventsVersion);
+    /// <summary>A node that has published no image is not registered, and fails to start.</summary>
+    private bool CanObserve => Image.Version > 0;
 
     protected override void PreStart()
     {
@@ -92,7 +84,6 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         _links.Attach(Image);
         Timers.StartPeriodicTimer(nameof(ControllerTick), new ControllerTick(), ControllerSettings.Tick);
         Timers.StartPeriodicTimer(nameof(CheckLeaderships), new CheckLeaderships(), CheckInterval);
-        Timers.StartPeriodicTimer(nameof(EndSessions), new EndSessions(), initialDelay: 2 * CheckInterval, WakeInterval);
     }
 
     protected override void PostStop() => _router.Abandon();

@@ -244,11 +244,6 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
         var records = accepted.Select(
             each => (GroupRecords.OffsetKey(command.GroupId, each.Partition), (byte[]?)GroupRecords.OffsetValue(each.Offset)));
-        if (!image.Trash.IsEmpty && _store.OffsetsOf(command.GroupId) is var stored)
-        {
-            TrashedOffsets.Save(_metadata.Controller, image, accepted.Where(each => stored.ContainsKey(each.Partition))
-                .Select(each => TrashedOffsets.Of(command.GroupId, each.Partition.Partition, stored[each.Partition])));
-        }
 
         _store.BeginCommit(command.GroupId);
         Records.Write(records, command.Transaction, written =>
@@ -576,9 +571,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var image = _metadata.Current.WithHidden;
         _store.Offsets.Where(each => TrashNames.IsHiddenName(each.Partition.Topic)).Select(each => each.Group).Distinct().ToList()
             .ForEach(MoveReturnedOffsets);
-        var unsaved = TrashedOffsets.Save(_metadata.Controller, image, TrashedOffsets.In(_store));
-        _shares.ForgetDeletedTopics(image, unsaved);
-        foreach (var (group, partitions, alsoGroup) in _store.Expired(image, RetentionTime.Of(Clock).DeletionMs, unsaved).ToArray())
+        var trashed = image.Trash.Keys.Where(id => image.Topic(id) is null).ToHashSet();    // see TrashedOffsets
+        _shares.ForgetDeletedTopics(image, trashed);
+        foreach (var (group, partitions, alsoGroup) in _store.Expired(image, RetentionTime.Of(Clock).DeletionMs, trashed).ToArray())
         {
             Delete(group, partitions, alsoGroup, _ => { });
         }

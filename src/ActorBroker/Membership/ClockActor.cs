@@ -2,7 +2,6 @@ using ActorBroker.Cluster;
 using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -72,7 +71,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
     {
         var (image, time) = (_image.Current, _clock!.Machine);
         var state = Advance(time);
-        if (!image.Supports(ClusterFeature.ClockComparison) || image.Nodes.Keys.All(node => node == _self))
+        if (image.Nodes.Keys.All(node => node == _self))
         {
             _roundMs = null;
             Publish(state.AdvanceStandalone(time), time);

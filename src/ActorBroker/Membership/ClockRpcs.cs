@@ -3,7 +3,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Membership;
 
-/// <summary>A peer RPC that compares clocks. Sent only in a cluster with <see cref="Versions.ClusterFeature.ClockComparison"/>.</summary>
+/// <summary>A peer RPC that compares clocks.</summary>
 internal interface IClockRpc : ICoordinatorRpc;
 
 /// <summary>Request for a node's time. Answered by <see cref="ClockResponse"/>.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -10,10 +9,7 @@ namespace ActorBroker.Membership;
 /// <param name="Link">Its <see cref="PeerLinkActor"/>.</param>
 /// <param name="Endpoints">Of its Kafka listener; null until it has sent a <c>PeerTicket</c>, the credential for connecting to it.</param>
 /// <param name="IsStopping">It has announced its shutdown, during which it closes its listener.</param>
-internal sealed record MonitoredNode(ClusterMember Member, IActorRef Link, string? Endpoints, bool IsStopping)
-{
-    public bool SupportsRelays => ClusterFeature.Relays.IsIn(Member.EventsVersion);
-}
+internal sealed record MonitoredNode(ClusterMember Member, IActorRef Link, string? Endpoints, bool IsStopping);
 
 /// <summary>Finds the broken links to running nodes, and routes peer links around them.</summary>
 /// <remarks>Owner: <see cref="PeerTransportActor"/>. A healthy peer link costs nothing here: its own traffic shows that it works.</remarks>
@@ -40,7 +36,7 @@ internal sealed class LinkMonitor(PeerTransportSettings settings, RemoteControll
         _nodes = nodes;
         remote.KeepOnly(view.Members.Select(member => member.Address));
         _heartbeats.UpdateMembers(
-            [.. view.Members.Where(member => ClusterFeature.Relays.IsIn(member.EventsVersion) && !member.Address.Equals(settings.Address)
+            [.. view.Members.Where(member => !member.Address.Equals(settings.Address)
                 && member.Status is not (MemberStatus.Down or MemberStatus.Removed or MemberStatus.Exiting))],
             _now);
     }
@@ -124,7 +120,7 @@ internal sealed class LinkMonitor(PeerTransportSettings settings, RemoteControll
     /// <summary>Passes on another node's message.</summary>
     public void Relay(RelayedRpc rpc)
     {
-        if (_nodes.GetValueOrDefault(rpc.To) is { SupportsRelays: true } target)
+        if (_nodes.GetValueOrDefault(rpc.To) is { } target)
         {
             target.Link.Tell(rpc, transport);
         }
@@ -144,8 +140,7 @@ internal sealed class LinkMonitor(PeerTransportSettings settings, RemoteControll
         }
 
         target.Link.Tell(new PeerHeartbeat(node, PeerSession.None), transport);    // always sent directly
-        var candidates = _nodes.Where(each => each.Key != node && each.Value.SupportsRelays && target.SupportsRelays
-            && _routes.GetValueOrDefault(each.Key)?.Selector.IsSilent != true);
+        var candidates = _nodes.Where(each => each.Key != node && _routes.GetValueOrDefault(each.Key)?.Selector.IsSilent != true);
         foreach (var relay in route.Selector.NextProbes([.. candidates.Select(each => each.Key).Order()]))
         {
             SendThrough(relay, node, new RelayProbe(_now));

@@ -5,7 +5,6 @@ using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -131,9 +130,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
     private IWholeState WithFacts(IWholeState state)
     {
         Facts = (actor.State as IActiveState)?.Replica.Facts ?? Facts;
-        return !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts) ? state
-            : state is TermStarted term ? term with { Facts = Facts }
-            : (ReplicaState)state with { Facts = Facts };
+        return state is TermStarted term ? term with { Facts = Facts } : (ReplicaState)state with { Facts = Facts };
     }
 
     /// <summary>Most facts are second copies, so requests do not wait for them.</summary>
@@ -141,7 +138,7 @@ internal sealed class ReplicaJournal(PartitionActor actor)
     private void StoreChangedFacts(bool isDecision = false)
     {
         if (_persisting > 0 || actor.State is not IActiveState { Replica.Facts: var facts } || facts == Facts
-            || _stored is not IWholeState last || !PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts))
+            || _stored is not IWholeState last)
         {
             return;
         }

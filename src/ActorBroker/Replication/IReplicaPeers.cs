@@ -1,15 +1,8 @@
-using ActorBroker.Versions;
-
 namespace ActorBroker.Replication;
 
 /// <summary>Sends to the replicas on other nodes. Thread-safe.</summary>
 internal interface IReplicaPeers
 {
-    /// <summary>The metadata version that every node understands; 0 while a node is older than version 9. It never decreases.</summary>
-    int ClusterVersion => ClusterFeature.ControlEntries.Version;
-
-    sealed bool Supports(ClusterFeature feature) => feature.IsIn(ClusterVersion);
-
     /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or
     /// the queue is full; Raft retries.</summary>
     void Send(ReplicaEnvelope envelope);

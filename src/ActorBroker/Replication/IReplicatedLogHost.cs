@@ -7,7 +7,7 @@ namespace ActorBroker.Replication;
 /// <summary>What a <see cref="ReplicatedLog"/> needs of the actor that owns it.</summary>
 internal interface IReplicatedLogHost
 {
-    /// <summary>Whether elections and membership changes take no offsets. Every replica of the group must support that.</summary>
+    /// <summary>Whether elections and membership changes take no offsets.</summary>
     bool StoresControlInHardState => false;
 
     /// <summary>Makes the state durable, then calls <see cref="ReplicatedLog.Persisted"/>. The log must get no other input until

@@ -1,5 +1,4 @@
 using ActorBroker.Objects;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Restore;
@@ -18,11 +17,6 @@ internal sealed class BucketMaintenance(BucketContext node, ILoggingAdapter log,
 
     public async Task RunAsync()
     {
-        if (!node.Image.Supports(ClusterFeature.ClusterSnapshots))
-        {
-            return;
-        }
-
         var startedAt = node.Clock.GetTimestamp();
         var isDue = _completedAt is not { } last || node.Clock.GetElapsedTime(last) >= node.Bucket.Settings.SnapshotInterval;
         if (isDue && !await OwnsAndIsRestoredAsync())

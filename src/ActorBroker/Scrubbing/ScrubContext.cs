@@ -6,7 +6,6 @@ using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Scrubbing;
@@ -30,7 +29,7 @@ internal sealed record ScrubContext(
 
     /// <summary>The next replica in sync. Each one is compared with its successor, so the nodes together compare all.</summary>
     public NodeId? PeerToCompare(TopicPartition name) =>
-        Image.Current is var image && image.Supports(ClusterFeature.ReplicaComparison) && image.Partition(name) is { } partition
+        Image.Current is var image && image.Partition(name) is { } partition
             ? partition.Replicas.Where(other => other != Node && image.IsInSync(partition, other))
                 .Cast<NodeId?>().MinBy(other => (other?.Value < Node.Value, other?.Value))
             : null;

@@ -6,7 +6,6 @@ using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Authorization;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions;
 
@@ -30,11 +29,6 @@ internal static class CopyAdmission
         {
             RequestAccess.LogDenial(request, missing);
             return (missing.Error, missing.Refusal);
-        }
-
-        if (!image.Supports(ClusterFeature.Links))
-        {
-            return (ErrorCode.NotEnoughReplicas, $"{partition}: {ClusterFeature.Links.Refusal}");
         }
 
         var source = image.Topic(partition.Topic)?.Configs.GetValueOrDefault(LinkNames.Source);

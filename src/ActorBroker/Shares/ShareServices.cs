@@ -6,7 +6,6 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
@@ -34,16 +33,16 @@ internal sealed record ShareServices(
     /// <summary>Converts <see cref="Now"/> to milliseconds since 1970.</summary>
     public long WallOffset => WallTime.ToUnixTimeMilliseconds() - Now;
 
-    /// <returns>False if there is no such node, or the cluster may have nodes that are too old for the RPC.</returns>
+    /// <returns>False if there is no such node.</returns>
     public bool TrySend(NodeId node, IShareRpc rpc)
     {
-        var canRead = node != NodeId.None && Metadata.Current.Supports(ClusterFeature.ShareGroups);
-        if (canRead)
+        var exists = node != NodeId.None;
+        if (exists)
         {
             Transport.Tell(new SendToNode(node, rpc));
         }
 
-        return canRead;
+        return exists;
     }
 
     /// <summary>The partition's route, if this node leads it and can read it.</summary>

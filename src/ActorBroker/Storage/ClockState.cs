@@ -19,7 +19,7 @@ internal enum ClockMode
     /// <summary>The node has started or resumed, and has not compared its clock since.</summary>
     Unconfirmed,
 
-    /// <summary>No other node can report its time: there is none, or the cluster still has older nodes.</summary>
+    /// <summary>There is no other node that could report its time.</summary>
     Alone,
 
     /// <summary>A majority of the nodes has reported its clocks.</summary>

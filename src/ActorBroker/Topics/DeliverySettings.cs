@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Messages.Delivery;
-using ActorBroker.Versions;
 using static ActorBroker.Messages.Delivery.DeliverySettingNames;
 
 namespace ActorBroker.Topics;
@@ -15,9 +14,6 @@ namespace ActorBroker.Topics;
 /// <param name="Backoff">The multiplier for delays after the last listed one.</param>
 internal sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
 {
-    /// <summary>The first metadata version that knows these settings; see <see cref="TopicSetting.Since"/>.</summary>
-    public const int Since = 7;
-
     private const long DayMs = 24 * 3600 * 1000;
     private const long DelayLimitMs = 366 * DayMs;
     private const int AttemptsMax = 1000;
@@ -52,13 +48,10 @@ internal sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string De
             ? $"{name} can only be set for a single topic, and not for an internal one."
             : null;
 
-    internal static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since }).Append(
+    internal static IEnumerable<TopicSetting> All() => Define().Append(
         new TopicSetting(
             ShareSettingNames.AcceptsDeadLetters, TopicSettingType.Boolean, "it must be true or false",
-            "Share groups may write their dead letters to this topic.", (s, text) => bool.TryParse(text, out _) ? s : null, _ => "false")
-        {
-            Since = ClusterFeature.ShareGroups.Version,
-        });
+            "Share groups may write their dead letters to this topic.", (s, text) => bool.TryParse(text, out _) ? s : null, _ => "false"));
 
     /// <summary>Returns the conflict between the settings, or null.</summary>
     /// <param name="configs">The topic's overrides.</param>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -35,7 +34,7 @@ internal sealed record KeySettings(bool IsIndexed, string Partitioner)
         new(KeyNames.Index, TopicSettingType.Boolean, "it must be true or false",
             "Indexes the records by key, for reads by key and conditional appends. The partition count is then fixed.",
             (s, v) => bool.TryParse(v, out var isOn) ? s with { Keys = s.Keys with { IsIndexed = isOn } } : null,
-            s => s.Keys.IsIndexed ? "true" : "false") { Since = ClusterFeature.KeyIndex.Version },
+            s => s.Keys.IsIndexed ? "true" : "false"),
         new(KeyNames.Partitioner, TopicSettingType.Text,
             $"it must be {KeyNames.Murmur2Partitioner}, {KeyNames.Crc32Partitioner} or {KeyNames.AutoPartitioner}",
             "The partitioner that all producers of an indexed topic must use: murmur2 (Java, .NET) or crc32 (librdkafka). With auto, the "
@@ -43,14 +42,14 @@ internal sealed record KeySettings(bool IsIndexed, string Partitioner)
             (s, v) => v is KeyNames.AutoPartitioner or KeyNames.Murmur2Partitioner or KeyNames.Crc32Partitioner
                 ? s with { Keys = s.Keys with { Partitioner = v == KeyNames.AutoPartitioner ? "" : v } }
                 : null,
-            s => s.Keys.Partitioner.Length > 0 ? s.Keys.Partitioner : KeyNames.AutoPartitioner) { Since = ClusterFeature.KeyIndex.Version },
+            s => s.Keys.Partitioner.Length > 0 ? s.Keys.Partitioner : KeyNames.AutoPartitioner),
         new(KeyNames.Interrupted, TopicSettingType.Boolean, "it must be true or false",
             "Turning key.index off sets it. To turn the index on again, set it to false, which accepts that keys may have lower versions.",
             (s, v) => bool.TryParse(v, out var isOn) ? s with { Keys = s.Keys with { IsInterrupted = isOn } } : null,
-            s => s.Keys.IsInterrupted ? "true" : "false") { Since = ClusterFeature.KeyIndex.Version },
+            s => s.Keys.IsInterrupted ? "true" : "false"),
         new(KeyNames.Status, TopicSettingType.Text, "the broker sets it",
             "Set by the broker while it checks that each key is in its partition, and if one is not. Reads by key need it to be empty.",
-            (s, v) => s with { Keys = s.Keys with { Status = v } }, s => s.Keys.Status) { Since = ClusterFeature.KeyIndex.Version },
+            (s, v) => s with { Keys = s.Keys with { Status = v } }, s => s.Keys.Status),
     ];
 
     public static bool IsConfiguredIn(ImmutableDictionary<string, string> configs) => configs.ContainsKey(KeyNames.Index)

@@ -1,5 +1,4 @@
 using ActorBroker.Kafka;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -21,14 +20,12 @@ internal sealed record LinkSettings(string Source, string Promotion)
     /// leader may learn that this has finished later than the client does.</summary>
     public ErrorCode WriteError => IsPromoting ? ErrorCode.NotLeaderOrFollower : ErrorCode.PolicyViolation;
 
-    public static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = ClusterFeature.Links.Version });
-
     /// <returns>Null if clients may write.</returns>
     public string? WhyReadOnly(string topic) => IsLinked
         ? $"{topic} is a read-only copy ({LinkNames.Source}={Source}) until `actorbroker migrate promote` or its restore has finished"
         : null;
 
-    private static IEnumerable<TopicSetting> Define()
+    public static IEnumerable<TopicSetting> All()
     {
         yield return new TopicSetting(
             LinkNames.Source, TopicSettingType.Text, $"it must have at most {SourceLengthMax} printable characters",

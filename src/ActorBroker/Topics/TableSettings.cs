@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -11,9 +10,6 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
     public static readonly TableSettings None = new(false, "");
 
     private const long DayMs = 24 * 3600 * 1000;
-
-    public static IEnumerable<TopicSetting> All() =>
-        Define().Select(setting => setting with { Since = Math.Max(setting.Since, ClusterFeature.Tables.Version) });
 
     public static bool IsEnabledIn(ImmutableDictionary<string, string> configs) =>
         bool.TryParse(configs.GetValueOrDefault(TableNames.Enable), out var isEnabled) && isEnabled;
@@ -31,7 +27,7 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
         return new Offset(offsets.ElementAtOrDefault(partition));
     }
 
-    private static IEnumerable<TopicSetting> Define()
+    public static IEnumerable<TopicSetting> All()
     {
         yield return new TopicSetting(
             TableNames.Enable, TopicSettingType.Boolean, "it must be true or false",
@@ -53,8 +49,7 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
             TableNames.PartitionBy, TopicSettingType.Text, "it must be COLUMN, or year(COLUMN), month(COLUMN), day(COLUMN) or hour(COLUMN)",
             "Partitions the table's new files by a column instead of the record timestamp, as in day(paid), or region for each value of a "
                 + "string, integer, boolean or date.",
-            (s, v) => v.Length == 0 || TableNames.ParsePartitionBy(v) is not null ? s : null, _ => "")
-        { Since = ClusterFeature.PartitionedTables.Version };
+            (s, v) => v.Length == 0 || TableNames.ParsePartitionBy(v) is not null ? s : null, _ => "");
         yield return Choice(
             TableNames.Format, "columns: a column for each field of the value. bytes: the undecoded value, in the binary column _value.",
             "columns", "bytes");

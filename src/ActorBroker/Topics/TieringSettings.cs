@@ -1,5 +1,3 @@
-using ActorBroker.Versions;
-
 namespace ActorBroker.Topics;
 
 /// <summary>A topic's settings for tiered storage.</summary>
@@ -52,15 +50,12 @@ internal sealed record TieringSettings
             "Uploaded segments beyond this size per partition leave the local disks; -2: as retention.bytes, which it cannot exceed; "
                 + "-1: no limit.",
             (s, v) => s with { Tiering = s.Tiering with { LocalBytes = v } }, s => s.Tiering.LocalBytes);
-
-        var interval = TopicSetting.Number("remote.log.upload.interval.ms", TopicSettingType.Long, 100, int.MaxValue,
+        yield return TopicSetting.Number("remote.log.upload.interval.ms", TopicSettingType.Long, 100, int.MaxValue,
             "Records of the active segment are uploaded after this time at the latest.",
             (s, v) => s with { Tiering = s.Tiering with { UploadInterval = TimeSpan.FromMilliseconds(v) } },
             s => (long)s.Tiering.UploadInterval.TotalMilliseconds);
-        var restore = Flag(Restore, "Set by a restore: an empty partition continues from its records in the object store.",
+        yield return Flag(Restore, "Set by a restore: an empty partition continues from its records in the object store.",
             (t, v) => t with { IsRestored = v }, t => t.IsRestored);
-        yield return interval with { Since = ClusterFeature.TieredStorage.Version };
-        yield return restore with { Since = ClusterFeature.TieredStorage.Version };
     }
 
     /// <summary>The limits for uploaded segments on the local disks; null where there is none.</summary>

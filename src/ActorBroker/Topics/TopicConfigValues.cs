@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using static ActorBroker.Messages.Delivery.DeliverySettingNames;
 
 namespace ActorBroker.Topics;
 
-/// <summary>The form in which the values of topic settings are stored, and which nodes can read them.</summary>
+/// <summary>The form in which the values of topic settings are stored.</summary>
 internal static class TopicConfigValues
 {
     /// <summary>What DescribeConfigs reports for a topic that is not a retry topic.</summary>
@@ -20,25 +19,5 @@ internal static class TopicConfigValues
         return trimmed.GetValueOrDefault(RetryDelays) is { Length: > 0 }
             ? trimmed
             : trimmed.RemoveRange(NoRetries.Where(trimmed.Contains).Select(config => config.Key));
-    }
-
-    /// <summary>Whether a node of 1.0.0 would silently use its default instead of this valid value.</summary>
-    public static bool NeedsUpgrade(string name, string value)
-    {
-        long? number = long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var parsed) ? parsed : null;
-        return name switch
-        {
-            "segment.bytes" => number < TopicSetting.SegmentBytesMin,
-            "segment.index.bytes" => number < ByteSizes.KiB,
-            "max.message.bytes" => number is < TopicSetting.BatchBytesMin or > TopicSetting.BatchBytesMax,
-            "retention.bytes" => number < -1,
-            "flush.ms" => number == 0,
-            "flush.messages" => value is not ("1" or "9223372036854775807"),
-            "min.insync.replicas" => number > short.MaxValue,
-            "cleanup.policy" => value.Length == 0,
-            TieringSettings.Enable or "remote.log.copy.disable" or "remote.log.delete.on.disable" =>
-                bool.TryParse(value, out var isSet) && isSet,
-            _ => false,
-        };
     }
 }

@@ -39,10 +39,6 @@ internal sealed record TopicSetting(
     /// <summary>It has no effect, whatever its value: see <see cref="IgnoredTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
 
-    /// <summary>The first metadata version that knows the setting; 0 for all. It cannot be set while the
-    /// cluster has older nodes.</summary>
-    public int Since { get; init; }
-
     /// <summary>Kafka's broker setting for this default, or null.</summary>
     public string? BrokerName => Name switch
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Topics;
 
@@ -37,8 +36,7 @@ internal sealed record ValidationSettings(FieldValidation Key, FieldValidation V
             ValidationNames.Action, TopicSettingType.Text, "it must be reject or warn",
             "What happens to a batch that fails schema validation: reject, or warn, which counts the records and stores them.",
             (s, v) => v is "reject" or "warn" ? s with { Validation = s.Validation with { OnlyWarns = v == "warn" } } : null,
-            s => s.Validation.OnlyWarns ? "warn" : "reject"))
-        .Select(setting => setting with { Since = ClusterFeature.SchemaValidation.Version });
+            s => s.Validation.OnlyWarns ? "warn" : "reject"));
 
     /// <summary>Whether these overrides turn validation on.</summary>
     public static bool IsOnIn(ImmutableDictionary<string, string> configs) => configs.Any(config => TurnsOn(config.Key, config.Value));

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -13,7 +14,7 @@ public sealed class TrashCopyTests : IAsyncLifetime
 
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    private readonly TrashCluster _cluster = new(TrashForm.Copying);
+    private readonly TrashCluster _cluster = new();
 
     private BrokerAdmin Admin => _cluster.Admin;
 
@@ -21,15 +22,12 @@ public sealed class TrashCopyTests : IAsyncLifetime
 
     public Task DisposeAsync() => _cluster.DisposeAsync();
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_restore_makes_a_new_topic_and_keeps_the_entry_also_after_the_finalization(bool finalizes)
+    [Fact]
+    public async Task A_restore_makes_a_new_topic_with_the_offsets_that_the_coordinator_has_kept_and_leaves_the_entry()
     {
         var id = await _cluster.CreateOrdersAsync("--config max.message.bytes=5000");
         await _cluster.CommitAsync("billing", 2);
-        await _cluster.SucceedAsync("topics delete orders");
-        if (finalizes) await _cluster.SucceedAsync("cluster upgrade finalize");
+        await _cluster.DeleteOrdersAsFormat7Async();
 
         var restore = (await _cluster.SucceedAsync("trash restore orders --json")).Json.Single();
 
@@ -42,13 +40,12 @@ public sealed class TrashCopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Namesakes_from_before_and_after_the_finalization_return_with_their_own_records_and_offsets()
+    public async Task Namesakes_from_before_and_after_the_upgrade_return_with_their_own_records_and_offsets()
     {
         await _cluster.CreateOrdersAsync();
         await _cluster.CommitAsync("billing", 2);
-        await _cluster.SucceedAsync("topics delete orders");
+        await _cluster.DeleteOrdersAsFormat7Async(new TrashOffset("billing", IsShare: false, 0, 2));
         var earlier = Assert.Single(await _cluster.EntriesAsync());
-        await _cluster.SucceedAsync("cluster upgrade finalize");
         await _cluster.SucceedAsync("topics create orders --partitions 1");
         await _cluster.WriteAsync("x");
         await _cluster.CommitAsync("billing", 1);
@@ -57,7 +54,7 @@ public sealed class TrashCopyTests : IAsyncLifetime
         await _cluster.SucceedAsync($"trash restore {earlier}");
         Assert.Equal((All, 2), (await _cluster.ReadAsync("orders"), await _cluster.Node.CommittedAsync("billing", "orders")));
 
-        await _cluster.SucceedAsync("topics delete orders");
+        await _cluster.HideOrdersAsync();
         await _cluster.SucceedAsync($"trash restore {later}");
         Assert.Equal(("0=x ", 1), (await _cluster.ReadAsync("orders"), await _cluster.Node.CommittedAsync("billing", "orders")));
     }
@@ -68,7 +65,7 @@ public sealed class TrashCopyTests : IAsyncLifetime
         await _cluster.CreateOrdersAsync();
         await _cluster.SucceedAsync("topics create other");
         await Admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Orders] = new(2) });
-        await _cluster.SucceedAsync("topics delete orders");
+        await _cluster.DeleteOrdersAsFormat7Async();
         using var member = await Why.ConsumerProtocolMember.ConnectAsync(_cluster.Node, "billing", "consumer", topic: "other");
         await member.HeartbeatAsync(epoch: 0);
 
@@ -86,7 +83,7 @@ public sealed class TrashCopyTests : IAsyncLifetime
     {
         await _cluster.CreateOrdersAsync();
         await _cluster.WriteAsync("d");
-        await _cluster.SucceedAsync("topics delete orders");
+        await _cluster.DeleteOrdersAsFormat7Async();
         await _cluster.SucceedAsync("trash restore orders --as intact");
         var segment = _cluster.SegmentsIn("trash").Single();
         var bytes = await File.ReadAllBytesAsync(segment);
@@ -100,17 +97,14 @@ public sealed class TrashCopyTests : IAsyncLifetime
         Assert.Equal(All, await _cluster.ReadAsync("orders"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_trash_of_format_7_is_restored(bool finalizes)
+    [Fact]
+    public async Task The_trash_of_format_7_is_restored()
     {
         await _cluster.StopAsync();
         var data = _cluster.Node.DataFolder;
         Directory.Delete(data, recursive: true);
         await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream("release-1.4.0.zip")!, data);
         await _cluster.StartAsync();
-        if (finalizes) await _cluster.SucceedAsync("cluster upgrade finalize");
 
         await _cluster.SucceedAsync("trash restore gone");
 

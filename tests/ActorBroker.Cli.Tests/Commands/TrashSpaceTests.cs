@@ -6,22 +6,14 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Cli.Tests.Commands;
 
 /// <summary>Restores that copy, on a <see cref="SmallDisk"/>.</summary>
-public abstract class TrashSpaceTests : IAsyncLifetime
+public sealed class TrashSpaceTests : IAsyncLifetime
 {
-    private readonly SmallDisk _disk;
+    private const string Copy = "copy", Restore = $"trash restore orders --as {Copy}";
+
+    private readonly SmallDisk _disk = new();
     private readonly TrashCluster _cluster;
 
-    private TrashSpaceTests(TrashForm form)
-    {
-        _disk = new SmallDisk(form);
-        _cluster = _disk.Cluster;
-        Copy = form == TrashForm.Copying ? "orders" : "copy";
-    }
-
-    /// <summary>A hidden topic is copied only to another name.</summary>
-    private string Copy { get; }
-
-    private string Restore => $"trash restore orders --as {Copy}";
+    public TrashSpaceTests() => _cluster = _disk.Cluster;
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
@@ -127,8 +119,4 @@ public abstract class TrashSpaceTests : IAsyncLifetime
         var restore = new TrashRestore(_cluster.Admin, item, Copy) { Progress = _ => interruption.Cancel() };
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => restore.RunAsync(interruption.Token));
     }
-
-    public sealed class Copying() : TrashSpaceTests(TrashForm.Copying);
-
-    public sealed class Hidden() : TrashSpaceTests(TrashForm.Hidden);
 }

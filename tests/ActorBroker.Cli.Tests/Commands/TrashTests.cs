@@ -6,22 +6,21 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>What holds for both forms of the trash.</summary>
-public abstract class TrashTests(TrashForm form) : IAsyncLifetime
+/// <summary>Deleted topics, and the records that a shortened retention has removed.</summary>
+public sealed class TrashTests : IAsyncLifetime
 {
     private const string All = "0=a 1=b 2=c ";
+    private const string FolderOfDeleted = "partitions/orders-0";
     private const string Tiered =
         "--config remote.storage.enable=true --config remote.log.upload.interval.ms=100 --config local.retention.bytes=0";
 
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    private readonly TrashCluster _cluster = new(form);
+    private readonly TrashCluster _cluster = new();
 
     private BrokerAdmin Admin => _cluster.Admin;
 
     private string Data => _cluster.Node.DataFolder;
-
-    private string FolderOfDeleted => form == TrashForm.Copying ? "trash" : "partitions/orders-0";
 
     public Task InitializeAsync() => _cluster.FoundAsync();
 
@@ -183,8 +182,4 @@ public abstract class TrashTests(TrashForm form) : IAsyncLifetime
         await _cluster.CreateOrdersAsync(settings);
         await Eventually.TrueAsync(() => settings != Tiered || !File.Exists(Path.Combine(Data, "partitions", "orders-0", $"{0:D20}.log")));
     }
-
-    public sealed class Copying() : TrashTests(TrashForm.Copying);
-
-    public sealed class Hidden() : TrashTests(TrashForm.Hidden);
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Cli.Tests.Commands;
 /// <summary>Hidden topics on a <see cref="SmallDisk"/>.</summary>
 public sealed class UndeleteSpaceTests : IAsyncLifetime
 {
-    private readonly SmallDisk _disk = new(TrashForm.Hidden);
+    private readonly SmallDisk _disk = new();
 
     private TrashCluster Cluster => _disk.Cluster;
 

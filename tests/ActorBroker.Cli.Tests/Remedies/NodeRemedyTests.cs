@@ -126,7 +126,7 @@ public sealed class NodeRemedyTests : RemedyFixture
     }
 
     [Trait(Tier.Name, Tier.Integration)]
-    public sealed class AfterUpgrade() : RemedyFixture(TrashForm.Copying)
+    public sealed class AfterUpgrade() : RemedyFixture(isUpgraded: true)
     {
         [Fact]
         [Trait("Remedy", "upgrade-pending")]

@@ -14,8 +14,8 @@ public abstract class RemedyFixture : IAsyncLifetime
 
     private ActorSystem? _application;
 
-    private protected RemedyFixture(TrashForm form = TrashForm.Hidden) =>
-        Cluster = new(form) { Options = new() { Files = Files }, Adjust = (node, options) => Adjust(node, options) };
+    private protected RemedyFixture(bool isUpgraded = false) =>
+        Cluster = new() { IsUpgraded = isUpgraded, Options = new() { Files = Files }, Adjust = (node, options) => Adjust(node, options) };
 
     private protected FailingFiles Files { get; } = new(isDurable: false) { DiskSpace = (1L << 40, 1L << 39) };
 

@@ -9,8 +9,8 @@ internal sealed class SmallDisk
 
     private readonly FailingFiles _files = new(isDurable: false) { DiskBytes = 100 * ByteSizes.MiB };
 
-    public SmallDisk(TrashForm form) =>
-        Cluster = new(form) { Options = new() { Files = _files, Set = ["broker.storage.free-check-interval=50ms"] } };
+    public SmallDisk() =>
+        Cluster = new() { Options = new() { Files = _files, Set = ["broker.storage.free-check-interval=50ms"] } };
 
     public TrashCluster Cluster { get; }
 

@@ -1,13 +1,18 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Cluster.Trash;
+using ActorBroker.Controller.Replication;
 using ActorBroker.Log;
+using ActorBroker.Log.Files;
 using ActorBroker.Messages;
+using ActorBroker.Storage;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Cli.Tests.Support;
 
 /// <summary>Nodes whose trash keeps entries for an hour, and an operator's commands for them and their topic <c>orders</c>.</summary>
-internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
+internal sealed partial class TrashCluster
 {
     private readonly Dictionary<int, BrokerNode> _nodes = [];
     private readonly HashSet<int> _running = [];
@@ -18,6 +23,9 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
 
     /// <summary>Changes the options of a node, given its ID, whenever it starts.</summary>
     public Func<int, BrokerNodeOptions, BrokerNodeOptions> Adjust { get; init; } = (_, options) => options;
+
+    /// <summary>Whether the previous release founds the cluster, so that its upgrade is not finalized.</summary>
+    public bool IsUpgraded { get; init; }
 
     public TemporaryFolder Folder { get; } = new();
 
@@ -33,7 +41,7 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
 
     public async Task FoundAsync(int nodes = 1)
     {
-        if (form == TrashForm.Copying)
+        if (IsUpgraded)
         {
             await StartAsync(1, BrokerRelease.Previous);
             await StopAsync();
@@ -92,6 +100,22 @@ internal sealed partial class TrashCluster(TrashForm form = TrashForm.Hidden)
         var id = await IdOfAsync("orders");
         await SucceedAsync("topics delete orders");
         return $"orders~{id:N}";
+    }
+
+    /// <summary>Restarts a single node with the record by which metadata version 12 deleted a topic.</summary>
+    /// <param name="saved">The offsets that the coordinators had saved in the entry.</param>
+    public async Task DeleteOrdersAsFormat7Async(params TrashOffset[] saved)
+    {
+        var (id, nowMs) = (await IdOfAsync("orders"), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        await StopAsync();
+        using (var metadata = MetadataStore.Open(new NodeStorage(new DiskFiles(), Node.DataFolder, TimeProvider.System)))
+        {
+            var trashed = new TopicsTrashed([id], nowMs, nowMs + 3_600_000, KeepsDefaults: false);
+            metadata.Append([trashed, new TopicDeleted(id, "orders"), new TrashOffsetsSaved(id, saved)], metadata.Log.LastEpoch);
+            metadata.Close();
+        }
+
+        await StartAsync();
     }
 
     public Task WriteAsync(params string[] values) => ProduceAsync("orders --partition 0", values);

@@ -1,5 +1,3 @@
-using System.IO.Compression;
-using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Connect.MongoDb;
 using ActorBroker.Connect.Sql;
 using ActorBroker.Connect.Stores;
@@ -12,25 +10,6 @@ namespace ActorBroker.Connect.Tests.Stores;
 public sealed class WaitingRowTests(StoreServers servers)
 {
     private const string Name = "caseless";
-
-    [SkippableTheory, InlineData("sql"), InlineData("mongodb-sink")]
-    public async Task A_row_waits_in_the_log_until_the_upgrade_is_finalized(string kind)
-    {
-        using var folder = new TemporaryFolder();
-        await ZipFile.ExtractToDirectoryAsync(GetType().Assembly.GetManifestResourceStream("release-1.3.0.zip")!, folder.Path);
-        await using var harness = await ConnectHarness.StartAsync(
-            broker: new() { DataFolder = folder.Path, Set = ["broker.cluster.auto-finalize=off"] });
-        await harness.ProduceAsync(Name, Change("a"), Change("A"));
-        await using var sink = await RemedyDriver.StartSinkAsync(harness, Name, kind, (await CreateAsync(harness, kind)).To);
-
-        Assert.Contains("`actorbroker cluster upgrade finalize`", await sink.ExpectAsync("another spelling"), StringComparison.Ordinal);
-        Assert.Equal(2, (await sink.StatusAsync(status => status.Lag is not null)).Lag!.Amount);
-
-        (await CliRun.OfAsync("cluster", "upgrade", "finalize", "-b", harness.Node.Bootstrap)).Ok();
-        await sink.ExpectAsync("lacks 1");
-        await harness.ProduceAsync(Name, ("a", null));
-        await sink.ExpectCopiedAsync(1);
-    }
 
     [SkippableTheory, InlineData("sql", WaitingRows.BytesMax / 5), InlineData("mongodb-sink", 1)]
     public async Task A_row_beyond_the_limit_is_a_loss_until_the_target_is_rebuilt_without_its_collation(string kind, int bytes)

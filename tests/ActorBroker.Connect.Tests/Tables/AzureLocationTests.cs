@@ -28,12 +28,14 @@ public sealed class AzureLocationTests : IDisposable
     public void Location_leads_back_to_its_store(string location, string url) => Assert.Equal(url, AzureLocations.StoreUrlOf(location));
 
     [Theory]
-    [InlineData(true, AbfssLocation)]
-    [InlineData(false, StoreUrl)]
-    public async Task Table_keeps_its_form_and_its_files_through_commits_cleaning_and_a_restore(bool isUpgraded, string root)
+    [InlineData(AbfssLocation)]
+    [InlineData(StoreUrl)]    // as tables have it that were created before format 6
+    public async Task Table_keeps_its_form_and_its_files_through_commits_cleaning_and_a_restore(string root)
     {
-        var first = new TableDriver(_store) { TableContext = new(_store) { SupportsEngineLocations = () => isUpgraded } };
+        using var founding = new MemoryObjectStore { Location = StoreUrl, EngineLocation = root };
+        var first = new TableDriver(founding);
         await first.WriteAsync("""{"n":1}""");
+        foreach (var (name, bytes) in founding.Objects) await _store.PutAsync(name, new MemoryStream(bytes), default);
         var table = new TableDriver(_store) { Url = first.Url };
 
         await table.WriteAsync("""{"n":2}""");

@@ -165,24 +165,10 @@ public sealed class WrittenEndTests
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 2)]
-    public void An_open_log_notes_its_commit_offset_from_the_first_write_after_it_has_a_path(bool isWrittenAgain, long committed)
-    {
-        var log = WrittenBeforeItHasAPath();
-        if (isWrittenAgain) log.Append(Hundred(3), Epoch(1));
-        _fixture.Crash();
-
-        using var reopened = Open(new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath });
-
-        Assert.Equal((At(committed), !isWrittenAgain), (reopened.Recovery.Committed, reopened.Recovery.HasUntrackedCommit));
-    }
-
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 2)]
     public void A_commit_offset_stays_untracked_through_restarts_until_the_next_write(bool isWrittenAgain, long committed)
     {
         var options = new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath };
-        WrittenBeforeItHasAPath();
+        WriteBeforeItHasAPath();
         _fixture.Crash();
         var restarted = Open(options);
         restarted.Offsets.Committed(At(2));
@@ -192,31 +178,6 @@ public sealed class WrittenEndTests
         using var reopened = Open(options);
 
         Assert.Equal((At(committed), !isWrittenAgain), (reopened.Recovery.Committed, reopened.Recovery.HasUntrackedCommit));
-    }
-
-    [Fact]
-    public void The_file_that_a_note_has_left_claims_no_truncated_records()
-    {
-        var log = WrittenBeforeItHasAPath();
-        log.Append(Hundred(3), Epoch(1));
-        log.TruncateTo(At(2));
-        _fixture.Crash();
-        _fixture.Disk.DeleteFile(OutsidePath);
-
-        using var reopened = Open(new RecoveryOptions(HasKeptPower: true) { WrittenEndPath = OutsidePath });
-
-        Assert.Equal((At(2), false), (reopened.Offsets.End, reopened.Recovery.MayLackTail));
-    }
-
-    [Fact]
-    public void Closing_removes_the_file_that_a_note_has_left()
-    {
-        var log = WrittenBeforeItHasAPath();
-        log.Append(Hundred(3), Epoch(1));
-
-        log.Close();
-
-        Assert.Equal((false, true), (_fixture.Disk.FileExists(PathOf(WrittenEnd.FileName)), _fixture.Disk.FileExists(OutsidePath)));
     }
 
     [Theory]
@@ -274,14 +235,11 @@ public sealed class WrittenEndTests
     }
 
     /// <summary>Three batches, of which two are committed.</summary>
-    private PartitionLog WrittenBeforeItHasAPath()
+    private void WriteBeforeItHasAPath()
     {
-        string? path = null;
-        var log = Open(new RecoveryOptions { LaterWrittenEndPath = () => path });
+        var log = Open(new RecoveryOptions());
         for (var i = 0; i < 3; i++) log.Append(Hundred(i), Epoch(1));
         log.Offsets.Committed(At(2));
-        path = OutsidePath;
-        return log;
     }
 
     private PartitionLog Open(RecoveryOptions options) =>

@@ -22,10 +22,6 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// failure raises a doubt about their last records.</summary>
     public HashSet<string> TopicsWithoutSpare { get; } = [];
 
-    /// <summary>The topics that were deleted before the finalization, of which a metadata snapshot has no record. A node that has missed
-    /// the deletion rightly sets its replicas aside.</summary>
-    public HashSet<string> UnrecordedDeletions { get; } = [];
-
     /// <summary>Whether files were changed, which only a scrub may notice.</summary>
     public bool HasDamage { get; set; }
 

@@ -114,9 +114,8 @@ internal sealed class ReplicaCheck(ScriptContext run)
     private bool IsDue(Node node, SetAside alarm)
     {
         return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm)
-            || (Says("nor of its deletion") && run.Budget.UnrecordedDeletions.Contains(alarm.Topic))
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
-            || (Says(RecordDisposal.UntrackedTail) && (run.Unnoted.Explain(node, alarm) || run.Budget.ChangedNotes.Contains(node)))
+            || (Says(RecordDisposal.UntrackedTail) && run.Budget.ChangedNotes.Contains(node))
             || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);

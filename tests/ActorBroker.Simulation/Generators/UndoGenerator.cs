@@ -27,7 +27,7 @@ internal static class UndoGenerator
         var random = Draws.From(seed);
         var (nodesMin, between) = random.OneOf(Events);
         var nodes = nodesMin > 1 ? nodesMin : random.OneOf(1, 3);
-        var (release, idle) = (between == Upgrade ? "release=1.4.0" : "", random.OneOf("", "broker.partition.idle-timeout=1s"));
+        var (release, idle) = (between == Upgrade ? "release=previous" : "", random.OneOf("", "broker.partition.idle-timeout=1s"));
         var shapes = TopicChoices.Shapes.Except(["large", "limit", "oversized"]).ToArray();
         List<string> steps = [$"cluster {nodes} {release} {idle}"];
         for (var topic = 0; topic < Topics; topic++)

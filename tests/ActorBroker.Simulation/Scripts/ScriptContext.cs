@@ -22,8 +22,6 @@ internal sealed class ScriptContext(VirtualWorld world, VirtualNetwork network, 
 
     public FaultBudget Budget { get; } = new(cluster.Nodes);
 
-    public UnnotedRecords Unnoted { get; } = new(cluster.Nodes);
-
     public List<TopicModel> Topics { get; } = [];
 
     /// <summary>The topics that have left <see cref="Topics"/> until an operator undoes a mistake.</summary>

@@ -24,9 +24,6 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
 
     public List<Step> Taken { get; } = [];
 
-    /// <summary>The steps that were taken while all nodes knew the cluster to be of this release.</summary>
-    public List<Step> TakenWhenFinalized { get; } = [];
-
     public IReadOnlyList<string> Skipped => _run?.Skipped ?? [];
 
     public Coverage Coverage => _world.Coverage;
@@ -114,10 +111,8 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         {
             _world.AddTrace("fault", $"{step}");
             Taken.Add(step);
-            if (run.Cluster.IsFinalized) TakenWhenFinalized.Add(step);
             var (began, topicsBefore) = (_world.Now, run.Cluster.Image.Topics);
             await act(step);
-            run.Unnoted.Observe();
             foreach (var topic in run.Cluster.Image.Topics.Keys.Except(topicsBefore.Keys)) run.Budget.OnTopicCreated(topic);
             run.Budget.CreditCaughtUpReplicas(run.Cluster.Image);
             if (_world.Now > began && step.Verb != "stop") run.Budget.OnTimePassed();

@@ -25,20 +25,7 @@ public sealed class ScriptTests
         var failed = Script.Of("", 1, ["cluster 3", step]);
         var known = new StoredScript(failed, [SymptomKind.Loss], [new("^cut-power")]) { IsBeyondBudget = true };
 
-        var triggers = known.TriggersIn(failed, [new(Enum.Parse<SymptomKind>(kind), "a", "") { IsBeyondBudget = isBeyond }], []);
-
-        Assert.Equal(isExpected ? [failed.Steps[1]] : [], triggers);
-    }
-
-    [Theory]
-    [InlineData("age 1; finalize; write a", true)]
-    [InlineData("write a; finalize; age 1", false)]
-    public void An_expected_failure_of_a_pending_upgrade_needs_its_steps_before_the_finalization(string steps, bool isExpected)
-    {
-        var failed = Script.Of("", 1, ["cluster 3 release=previous", steps]);
-        var known = new StoredScript(failed, [SymptomKind.Loss], [new("^age")]) { IsBeforeFinalization = true };
-
-        var triggers = known.TriggersIn(failed, [new(SymptomKind.Loss, "a", "")], finalized: [failed.Steps[3]]);
+        var triggers = known.TriggersIn(failed, [new(Enum.Parse<SymptomKind>(kind), "a", "") { IsBeyondBudget = isBeyond }]);
 
         Assert.Equal(isExpected ? [failed.Steps[1]] : [], triggers);
     }

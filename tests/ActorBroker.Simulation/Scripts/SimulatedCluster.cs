@@ -63,8 +63,6 @@ internal sealed class SimulatedCluster
 
     public IEnumerable<Node> Running => Nodes.Where(node => node.Machine is not null);
 
-    public bool IsFinalized => Nodes.All(node => node.LastImage.ClusterVersion == BrokerRelease.Current.Version);
-
     /// <summary>The newest metadata that any node has, or had before it restarted.</summary>
     public ClusterImage Image => Nodes.Select(node => node.LastImage).MaxBy(image => image.Version)!;
 

@@ -12,9 +12,6 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
     /// <summary>Whether the fault shows only beyond the fault budget. The same symptom within it is then another fault.</summary>
     public bool IsBeyondBudget { get; init; }
 
-    /// <summary>Whether the fault ends with the finalization of an upgrade. Later steps then cannot have triggered it.</summary>
-    public bool IsBeforeFinalization { get; init; }
-
     public static string ExpectedFailures => Path.Combine(AppContext.BaseDirectory, "Scripts", "expected-failures.txt");
 
     public static string Regressions => Path.Combine(AppContext.BaseDirectory, "Scripts", "regressions.txt");
@@ -33,11 +30,10 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
         return [.. entries.Skip(entries[0].Lines.Count == 0 ? 1 : 0).Select(entry => Parse(entry.Name, entry.Lines))];
     }
 
-    /// <param name="finalized">The steps that were taken in a finalized cluster.</param>
     /// <returns>The steps that may have triggered this fault in a failed script; none if it cannot be this fault.</returns>
-    public Step[] TriggersIn(Script failed, IEnumerable<Symptom> symptoms, IEnumerable<Step> finalized)
+    public Step[] TriggersIn(Script failed, IEnumerable<Symptom> symptoms)
     {
-        Step[] steps = [.. failed.Steps.Except(IsBeforeFinalization ? finalized : [])];
+        Step[] steps = [.. failed.Steps];
         var hasSymptom = symptoms.Any(symptom => Fails.Contains(symptom.Kind) && (symptom.IsBeyondBudget || !IsBeyondBudget));
         return When is [.., var trigger] && hasSymptom && When.All(pattern => steps.Any(step => pattern.IsMatch($"{step}")))
             ? [.. steps.Skip(1).Where(step => trigger.IsMatch($"{step}"))]
@@ -47,7 +43,7 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
     private static StoredScript Parse(string name, List<string> lines)
     {
         var fields = lines
-            .Select(line => line.Split(": ", 2) is ["seed" or "fails" or "when" or "budget" or "upgrade", _] it ? it : ["step", line])
+            .Select(line => line.Split(": ", 2) is ["seed" or "fails" or "when" or "budget", _] it ? it : ["step", line])
             .ToLookup(field => field[0], field => field[1]);
         if (lines.Exists(line => line.Contains('\0', StringComparison.Ordinal))) throw new ScriptException($"{name}: save it as UTF-8");
         if (fields["fails"].Any() != fields["when"].Any()) throw new ScriptException($"{name} needs both `fails` and `when`, or neither");
@@ -60,7 +56,6 @@ internal sealed record StoredScript(Script Script, IReadOnlyList<SymptomKind> Fa
                 [.. fields["when"].Select(pattern => new Regex($"^(?:{pattern})"))])
             {
                 IsBeyondBudget = fields["budget"].Contains("exceeded"),
-                IsBeforeFinalization = fields["upgrade"].Contains("pending"),
             };
         }
         catch (Exception cause) when (cause is FormatException or ArgumentException or OverflowException or InvalidOperationException)

@@ -6,7 +6,6 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Steps;
 
@@ -45,7 +44,6 @@ internal sealed class TopicSteps(ScriptContext run, TableReader tables)
         verbs.AddForTopics("delete-topic TOPIC", async (topic, _) =>
         {
             run.Topics.Remove(_deleted[topic.Name] = topic);
-            if (!topic.Cluster.Image.Supports(ClusterFeature.Trash)) run.Budget.UnrecordedDeletions.Add(topic.Name);
             var failure = await run.TryAsync(ScriptContext.StepTimeout, () => topic.Cluster.Admin.DeleteTopicAsync(topic.Name));
             if (failure is null) _usedNames.Remove(topic.Name);
         });

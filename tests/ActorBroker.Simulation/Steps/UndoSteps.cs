@@ -7,7 +7,6 @@ using ActorBroker.Messages;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Steps;
 
@@ -63,11 +62,11 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
                 await RestoreAsync(topic, id, TrashNames.Deleted, name, interruptAfter);
             }
 
-            if (mistake.Kind is Mistake.Retention or Mistake.Copy || mistake is { Kind: Mistake.Both, IsHidden: true })
+            if (mistake.Kind is Mistake.Retention or Mistake.Copy or Mistake.Both)
             {
                 await ReplaceByCopyAsync(mistake, interruptAfter);
             }
-            else if (mistake.IsHidden)
+            else
             {
                 await CheckUndeletedAsync(mistake.Before, namesakeEpoch);
             }
@@ -126,11 +125,10 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
         var kind = step.Choice<Mistake>("kind");
         var mayShorten = !topic.WasCompacted && !topic.Sent.Any(record => record.MayBeDeleted);
         kind = kind is Mistake.Retention or Mistake.Both && !mayShorten ? Mistake.Delete : kind;
-        var isHidden = run.Cluster.Image.Supports(ClusterFeature.HiddenTopics);
         await run.RequireAsync(topic.Name, "the mistake", ClusterCheck.RecoveryMax, async () =>
         {
             // A copy is another topic: it aborts open transactions, and does not recognize a retry.
-            if (!isHidden || kind is not (Mistake.Delete or Mistake.Recreate))
+            if (kind is not (Mistake.Delete or Mistake.Recreate))
             {
                 await writers.EndTransactionsAsync(topic);
                 await run.PauseAsync(0.5);    // until the markers are written
@@ -139,7 +137,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
 
             run.Topics.Remove(topic);
             run.Trashed.Add(topic);
-            _pending.Add(new(topic, kind, run.Cluster.Image.Topics[topic.Name], isHidden));
+            _pending.Add(new(topic, kind, run.Cluster.Image.Topics[topic.Name]));
             if (kind is Mistake.Retention or Mistake.Both)
             {
                 await Admin.AlterConfigsAsync(
@@ -200,8 +198,7 @@ internal sealed class UndoSteps(ScriptContext run, Writers writers, ClientState 
             done.Id == source || (done.Configs.ContainsKey(LinkNames.Promotion) && !done.Configs.ContainsKey(LinkNames.Source));
     }
 
-    /// <param name="IsHidden">The cluster keeps deleted topics as hidden ones.</param>
-    private sealed record Pending(TopicModel Topic, Mistake Kind, TopicImage Before, bool IsHidden);
+    private sealed record Pending(TopicModel Topic, Mistake Kind, TopicImage Before);
 
     private sealed class PurgedException : Exception;
 }

@@ -7,7 +7,6 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Workload;
 
@@ -41,10 +40,7 @@ internal sealed class DiskDamage(VirtualWorld world, IReadOnlyList<Node> nodes, 
     {
         if (PickReplica(node) is var (name, partition))
         {
-            // Until the journal has the remote root too, a sole replica's file is the only copy.
-            var hasOneRoot = partition.Replicas.Length == 1 && !node.Metadata.Current.Supports(ClusterFeature.ReplicaFacts);
-            var names = node.Disk.ListFiles(FolderOf(name))
-                .Where(file => !IsSegment(file) && !(hasOneRoot && file == TieredLog.FileName)).ToArray();
+            var names = node.Disk.ListFiles(FolderOf(name)).Where(file => !IsSegment(file)).ToArray();
             HitFile(node, names.Length == 0 ? "" : Path.Combine(FolderOf(name), Any(names)));
         }
     }

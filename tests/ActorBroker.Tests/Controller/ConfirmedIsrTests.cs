@@ -26,7 +26,7 @@ public sealed class ConfirmedIsrTests
     public ConfirmedIsrTests()
     {
         _isr = new IsrManager(_leader, node => _awaitingVote.Contains(node.Value));
-        _leader.Given(new ClusterUpgraded(ClusterFeature.IsrResets.Version));
+        _leader.Given(new ClusterUpgraded(ReplayVersions.LastingIsr));
         foreach (var node in (int[])[1, 2, 3])
         {
             Register(node, FirstProcess);

@@ -125,7 +125,7 @@ internal static class ControllerSamples
         new DescribeQuorum(Request),
         new MetadataBarrier(Request),
         new FinalizeUpgrade(Request, 12, ValidateOnly: true),
-        new ChangeTrash(Request, new([Id]), new(Id, [new("billing", IsShare: false, 1, 7)]), new(Id, 1, 5)),
+        new ChangeTrash(Request, new([Id]), new(Id, 1, 5)),
         new UndeleteTopic(Request, Id, AcceptsLoss: true),
         new PurgeTopics(Request, [Id], "an operator has asked for it"),
         new ReportKeyPlacement(Request, new(Id, 2, "checking: 1", "crc32", -1, 17)),

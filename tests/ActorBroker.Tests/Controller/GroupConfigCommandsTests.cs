@@ -3,7 +3,6 @@ using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -14,23 +13,12 @@ public sealed class GroupConfigCommandsTests
     [Fact]
     public void A_change_is_validated_with_earlier_ones_that_are_not_committed_yet()
     {
-        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         Change(GroupConfigured.HeartbeatInterval, 20_000);
         Change(GroupConfigured.SessionTimeout, 10_000);
         _leader.Commit();
 
         Assert.Equal(ControllerError.InvalidConfig, Assert.Single(_leader.Replies.OfType<ControllerRefused>()).Error);
         Assert.Equal(new GroupConfigured("g", null, 20_000), _leader.Committed.GroupConfigs["g"]);
-    }
-
-    [Fact]
-    public void Nothing_is_written_while_a_node_of_1_0_0_runs()
-    {
-        Change(GroupConfigured.SessionTimeout, 60_000);
-        _leader.Commit();
-
-        Assert.IsType<ControllerRefused>(Assert.Single(_leader.Replies));
-        Assert.Empty(_leader.Committed.GroupConfigs);
     }
 
     [Fact]

@@ -58,22 +58,6 @@ public sealed class HiddenTopicTests
     }
 
     [Fact]
-    public void A_deletion_hides_a_topic_only_after_the_finalization()
-    {
-        var held = new FakeMetadataLeader { Settings = _leader.Settings };
-        held.Given(new ClusterUpgraded(BrokerRelease.Previous.Version));
-
-        Assert.IsType<TopicDeleted>(Assert.Single(DeletionIn(held)));
-        Assert.IsType<TopicHidden>(Assert.Single(DeletionIn(_leader)));
-
-        static IMetadataEvent[] DeletionIn(FakeMetadataLeader leader)
-        {
-            leader.GivenTopic("orders", 1);
-            return HiddenTopicManager.DeletionOf(leader.Committed.Topics["orders"], leader);
-        }
-    }
-
-    [Fact]
     public void Hidden_partitions_do_not_count_towards_the_limit_but_an_undelete_keeps_it()
     {
         var deleted = _leader.GivenReplicatedTopic("old", 100, 1);

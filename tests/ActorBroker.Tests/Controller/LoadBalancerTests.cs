@@ -3,7 +3,6 @@ using ActorBroker.Controller.Balancing;
 using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -26,7 +25,6 @@ public sealed class LoadBalancerTests
     [Fact]
     public void One_step_follows_a_window_of_reports_and_neither_this_leader_nor_the_next_undoes_it()
     {
-        Upgrade();
         Assert.Empty(Run(Settings.Window, 1, 2, 3));
 
         Assert.IsType<PartitionsBalanced>(Assert.Single(Run(5 * Settings.Window, 1, 2, 3)));
@@ -38,16 +36,8 @@ public sealed class LoadBalancerTests
     }
 
     [Fact]
-    public void Nothing_moves_while_a_node_is_older()
-    {
-        Assert.Empty(Run(3 * Settings.Window, 1, 2, 3));
-        Assert.Equal(ClusterFeature.LoadBalancing.Refusal, Rebalance(isDryRun: false).Obstacle);
-    }
-
-    [Fact]
     public void Nothing_moves_while_a_report_is_missing_stale_or_from_a_new_process()
     {
-        Upgrade();
         Assert.Contains("no current measurements from nodes 1, 2, 3", Rebalance(isDryRun: true).Obstacle, StringComparison.Ordinal);
         Assert.Empty(Run(Settings.Interval, 1, 2, 3));
         Assert.Empty(Run(3 * Settings.Window, 1, 2));
@@ -60,7 +50,6 @@ public sealed class LoadBalancerTests
     [Fact]
     public void A_long_balance_delay_leaves_only_the_command_and_a_dry_run_changes_nothing()
     {
-        Upgrade();
         var settings = _leadership.Settings;
         _leadership.Settings = settings with { Cluster = settings.Cluster with { BalanceDelay = TimeSpan.FromDays(1) } };
         Assert.Empty(Run(3 * Settings.Window, 1, 2, 3));
@@ -76,7 +65,6 @@ public sealed class LoadBalancerTests
     [Fact]
     public void The_command_names_an_offline_node_and_running_reassignments()
     {
-        Upgrade();
         Run(Settings.Interval, 1, 2, 3);
         _leadership.Given(new MovesStarted([new StartedMove(TopicId, 1, 1, 3, -1)]));
         Assert.StartsWith("1 reassignment must finish", Rebalance(isDryRun: false).Obstacle, StringComparison.Ordinal);
@@ -88,7 +76,6 @@ public sealed class LoadBalancerTests
     [Fact]
     public void Nothing_is_planned_while_a_node_has_died_but_is_not_yet_offline()
     {
-        Upgrade();
         Run(Settings.Interval, 1, 2, 3);
         _leadership.Silent.Add(new NodeId(3));
 
@@ -121,8 +108,6 @@ public sealed class LoadBalancerTests
             }
         }
     }
-
-    private void Upgrade() => _leadership.Given(new ClusterUpgraded(ClusterFeature.LoadBalancing.Version));
 
     private RebalancePlanned Rebalance(bool isDryRun)
     {

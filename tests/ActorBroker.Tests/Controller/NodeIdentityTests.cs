@@ -108,7 +108,7 @@ public sealed class NodeIdentityTests
 
         _registry.Register(Request(2, at: 2), _client);
         _registry.Register(Request(2, at: 2) with { FolderId = OtherFolder, Incarnation = 1 }, _client);
-        Assert.Contains("has run with another data folder", _client.One<NodeRejected>().Reason, StringComparison.Ordinal);
+        Assert.Equal(0, _client.One<NodeRejected>().ReplacedIncarnation);
         _leader.Commit();
 
         Assert.Equal(1, _client.One<NodeAccepted>().Incarnation);

@@ -35,7 +35,7 @@ public sealed class NodeRegistryTests
         _registry.Register(Registration(4), _client);
         _registry.Register(Registration(4), _client);
         Assert.Empty(_client.Take());
-        Assert.Single(_leadership.Proposed);
+        Assert.Single(_leadership.Proposed.OfType<NodeRegistered>());
 
         _leadership.Commit();
 

@@ -5,7 +5,6 @@ using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Controller;
 
@@ -114,65 +113,6 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void Values_that_older_nodes_cannot_read_wait_for_the_upgrade()
-    {
-        _leadership.GivenTopic("payments", 1);
-        ConfigureTopic[] commands =
-        [
-            new(Id, "payments", [new("cleanup.policy", SettingOperation.Set, "")], IsWhole: false, ValidateOnly: false),
-            new(Id, "payments", [new("key.partitioner", SettingOperation.Set, "crc32")], IsWhole: false, ValidateOnly: false),
-            new(Id, "", [new("remote.log.upload.interval.ms", SettingOperation.Set, "1000")], IsWhole: false, ValidateOnly: false),
-        ];
-        foreach (var command in commands)
-        {
-            _topics.Configure(command, FakeMetadataLeader.Sender);
-            var refused = _leadership.OneReply<ControllerRefused>();
-            Assert.Equal(ControllerError.NotAvailable, refused.Error);
-            Assert.Contains("upgrade all nodes to", refused.Message, StringComparison.Ordinal);
-        }
-
-        _leadership.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
-        foreach (var command in commands)
-        {
-            _topics.Configure(command, FakeMetadataLeader.Sender);
-            _leadership.Commit();
-            _leadership.OneReply<TopicReady>();
-        }
-
-        Assert.Equal("1000", _leadership.Committed.ConfigsOf(_leadership.Committed.Topics["payments"])["remote.log.upload.interval.ms"]);
-    }
-
-    /// <summary>An offline node may return with its old version, and lead a partition.</summary>
-    [Theory]
-    [InlineData("schema.validation.key", "id")]
-    [InlineData("confluent.value.schema.validation", "TRUE")]
-    [InlineData("key.index", "true")]
-    public void Checks_of_records_wait_until_no_older_node_can_return(string name, string value)
-    {
-        _leadership.GivenTopic("payments", 1);
-        var configure = new ConfigureTopic(Id, "payments", [new(name, SettingOperation.Set, value)], IsWhole: false, ValidateOnly: false);
-        var create = Topic("orders") with { Configs = ImmutableDictionary<string, string>.Empty.Add(name, value) };
-        SnapshotTopic restored = new(Guid.AllBitsSet, "restored", 1, 1, IsTiered: false, new() { [name] = value });
-        Action[] commands =
-        [
-            () => _topics.Configure(configure, FakeMetadataLeader.Sender),
-            () => _topics.Create(create, FakeMetadataLeader.Sender),
-            () => RestoreCommands.Execute(_leadership, new RestoreMetadata(Id, null, [restored]), FakeMetadataLeader.Sender),
-        ];
-        foreach (var command in commands)
-        {
-            command();
-            Assert.Contains($"does not support {name}=", _leadership.OneReply<ControllerRefused>().Message, StringComparison.Ordinal);
-        }
-
-        _leadership.Given(new ClusterUpgraded(TopicSetting.All[name].Since));
-        Array.ForEach(commands, command => command());
-        _leadership.Commit();
-
-        Assert.Equal(3, _leadership.Committed.Topics.Values.Count(topic => topic.Configs.GetValueOrDefault(name) == value));
-    }
-
-    [Fact]
     public void Validate_only_changes_nothing()
     {
         _topics.Create(Topic("orders") with { ValidateOnly = true }, FakeMetadataLeader.Sender);
@@ -263,7 +203,6 @@ public sealed class TopicCommandsTests
     [InlineData("key.index", "false", false)]
     public void Replacing_all_settings_turns_the_key_index_off_only_by_name(string name, string value, bool staysOn)
     {
-        _leadership.Given(new ClusterUpgraded(ClusterFeature.KeyIndex.Version));
         _leadership.GivenReplicatedTopic("orders", 2, 1, 2);
         _leadership.Given(new TopicConfigured("orders", new() { ["key.index"] = "true", ["key.partitioner"] = "crc32" }));
 

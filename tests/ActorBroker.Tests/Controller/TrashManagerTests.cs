@@ -16,6 +16,7 @@ public sealed class TrashManagerTests
     {
         _leader.Settings = _leader.Settings with { Cluster = _leader.Settings.Cluster with { TrashRetention = TimeSpan.FromDays(1) } };
         (_trash, _orders) = (new TrashManager(_leader), _leader.GivenTopic("orders", 1));
+        _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         _leader.Given(new NodeSettingsDeclared(1, Retention(5000)), new NodeSettingsDeclared(2, Retention(1000)));
     }
 
@@ -26,7 +27,6 @@ public sealed class TrashManagerTests
     [InlineData("removal", "5000")]
     public void Every_way_of_shortening_a_retention_makes_an_entry_with_the_old_settings(string way, string? pinned)
     {
-        FinalizeUpgrade();
         Change(new TopicConfigured("orders", new() { ["segment.ms"] = "1" }));
         Assert.Empty(_leader.Committed.Trash);
 
@@ -56,18 +56,8 @@ public sealed class TrashManagerTests
     }
 
     [Fact]
-    public void Nothing_goes_to_the_trash_before_the_upgrade_is_finalized()
-    {
-        Change(new TopicDeleted(_orders, "orders"));
-
-        Assert.Equal(TopicFate.Deleted, _leader.Committed.FateOf(_orders));
-        Assert.Null(_leader.ProposedState.ToSnapshot().DeletedTopics);
-    }
-
-    [Fact]
     public void An_entry_survives_a_snapshot_and_expires_unless_its_restore_is_unfinished()
     {
-        FinalizeUpgrade();
         _leader.Given(new TopicsTrashed([_orders], AtMs: 1, ExpiresAtMs: 2, KeepsDefaults: false), new TopicDeleted(_orders, "orders"));
         _leader.GivenTopic("copy", 1);
         _leader.Given(new TopicConfigured("copy", new() { [LinkNames.Source] = TrashNames.TokenOf(_leader.Committed.Trash[_orders].Id) }));
@@ -80,8 +70,6 @@ public sealed class TrashManagerTests
     }
 
     private static Dictionary<string, string> Retention(int ms) => new() { ["retention.ms"] = $"{ms}" };
-
-    private void FinalizeUpgrade() => _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
 
     private void Change(IMetadataEvent change) => _leader.Given([.. _trash.WithEntries([change])]);
 

@@ -8,33 +8,29 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>ACLs, quotas and setting values that nodes of 1.0.0 cannot read: when they are stored, and in which format.</summary>
+/// <summary>Kafka's rarer ACLs, quotas and setting values, and the format in which they are stored.</summary>
 public sealed class WiderValuesTests
 {
     private static readonly RequestId Id = new(1, 0);
     private static readonly AccessRule GroupAcl = new(ResourceKind.Topic, "t", false, "Group:devs", "*", AccessOperation.Read, true);
 
-    [Theory]
-    [InlineData(0, true, 4)]
-    [InlineData(0, false, 0)]
-    [InlineData(11, true, 0)]
-    public void Only_the_new_values_wait_for_the_end_of_a_rolling_upgrade(int clusterVersion, bool isNew, int rejected)
+    [Fact]
+    public void They_are_accepted()
     {
         var (leader, sender) = (new FakeMetadataLeader(), FakeMetadataLeader.Sender);
         leader.GivenTopic("t", 1);
-        leader.Given(new ClusterUpgraded(clusterVersion));
         var user = new QuotaEntity(QuotaEntity.User, "a");
         var rate = ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 1);
-        var policy = new SettingChange("cleanup.policy", SettingOperation.Set, isNew ? "" : " compact");
+        var policy = new SettingChange("cleanup.policy", SettingOperation.Set, "");
 
-        new SecurityCommands(leader).Change(new ChangeAccess(Id, [isNew ? GroupAcl : GroupAcl with { Principal = "User:a" }], []), sender);
-        new QuotaCommands(leader).Change(new ChangeQuota(Id, isNew ? QuotaEntity.Pair("a", "b") : user, rate, false), sender);
+        new SecurityCommands(leader).Change(new ChangeAccess(Id, [GroupAcl], []), sender);
+        new QuotaCommands(leader).Change(new ChangeQuota(Id, QuotaEntity.Pair("a", "b"), rate, false), sender);
         new QuotaCommands(leader)
-            .Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, isNew ? 1 : null), false), sender);
+            .Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, 1), false), sender);
         new TopicCommands(leader).Configure(new ConfigureTopic(Id, "t", [policy], IsWhole: false, ValidateOnly: false), sender);
         leader.Commit();
 
-        Assert.Equal((4, rejected), (leader.Replies.Count, leader.Replies.OfType<ControllerRefused>().Count()));
+        Assert.Equal((4, 0), (leader.Replies.Count, leader.Replies.OfType<ControllerRefused>().Count()));
     }
 
     [Theory]

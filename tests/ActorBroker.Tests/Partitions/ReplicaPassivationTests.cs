@@ -2,7 +2,6 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Support;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Partitions;
 
@@ -76,7 +75,6 @@ public sealed class ReplicaPassivationTests
     public async Task A_leader_whose_folder_vanished_while_it_was_passivated_does_not_resume()
     {
         await using var trio = await StartAsync();
-        trio.ClusterVersion = ClusterFeature.IsrResets.Version - 1;
         await trio.StoreAsync(1, "a");
         await PassivatedAsync(trio, end: 1, 1, 2, 3);
         Directory.Delete(trio[1].Storage.FolderOf(ReplicaTrio.Name), recursive: true);
@@ -84,6 +82,7 @@ public sealed class ReplicaPassivationTests
         Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("b")));
 
         Assert.Equal(["a"], await trio.ReadAsync(await trio.LeaderAsync(above: 1, 2, 3)));
+        await trio.ListLostLogAsync(1);
         await trio.AreSameAsync(1, 2, 3);
     }
 

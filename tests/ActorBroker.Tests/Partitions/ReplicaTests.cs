@@ -4,7 +4,6 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Support;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
@@ -361,7 +360,6 @@ public class ReplicaTests
     public async Task Follower_that_lost_its_folder_is_rebuilt()
     {
         await using var trio = await ReplicaTrio.StartAsync();
-        trio.ClusterVersion = ClusterFeature.IsrResets.Version - 1;
         await trio.StoreAsync(1, "a", "b");
         await trio.AreSameAsync(1, 2, 3);
         var folder = trio[3].Storage.FolderOf(ReplicaTrio.Name);
@@ -369,6 +367,7 @@ public class ReplicaTests
         Directory.Delete(folder, recursive: true);
 
         await trio.RestartAsync(3);
+        await trio.ListLostLogAsync(3);
 
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(2);

@@ -11,7 +11,6 @@ using ActorBroker.Partitions.Hosting;
 using ActorBroker.Replication;
 using ActorBroker.Tests.Replication;
 using ActorBroker.Tests.Support;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
@@ -54,10 +53,6 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     /// <summary>The replication throttle of each node.</summary>
     public Func<NodeId, NodeThrottle?> ThrottleOf { get; set; } = _ => null;
-
-    /// <summary>The cluster version that the nodes see. From <see cref="Versions.ClusterFeature.IsrResets"/> on, a replica that has lost
-    /// its folder waits for a controller, which a trio lacks.</summary>
-    public int ClusterVersion { get; set; } = BrokerRelease.Current.Version;
 
     public static Task<ReplicaTrio> StartAsync(params (string Key, string Value)[] configs) => StartAsync([1, 2, 3], configs);
 
@@ -124,6 +119,13 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     {
         Topic = Topic with { Partitions = [partition] };
         Publish();
+    }
+
+    /// <summary>Acknowledges a replica's report that its log is gone, as the metadata would.</summary>
+    public async Task ListLostLogAsync(int node)
+    {
+        await this[node].NextAsync<ReplicaLost>();
+        Publish(Partition with { ReplicasWithLostLog = [new NodeId(node)] });
     }
 
     /// <summary>Publishes one reassignment step as the metadata would, and waits until the group completes it.</summary>
@@ -364,8 +366,6 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     private sealed class Peers(ReplicaTrio trio, int from) : IReplicaPeers
     {
-        public int ClusterVersion => trio.ClusterVersion;
-
         public void Send(ReplicaEnvelope envelope)
         {
             var to = envelope.Message.To.Node;

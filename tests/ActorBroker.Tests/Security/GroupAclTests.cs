@@ -19,7 +19,7 @@ public sealed class GroupAclTests
             (all, who) => all.SelectMany(acls => (AccessRule[][])[acls, [.. acls, Acl(who, true)], [.. acls, Acl(who, false)]]));
         foreach (var acls in combinations)
         {
-            var permissions = PermissionsOf(() => null, acls);
+            var permissions = PermissionsOf(acls);
             foreach (var groups in memberships)
             {
                 permissions.Identity = new UserIdentity("ann") { Groups = [.. groups] };
@@ -38,29 +38,17 @@ public sealed class GroupAclTests
     [InlineData(Host, true)]
     [InlineData("10.0.0.8", false)]
     public void A_group_ACL_can_be_limited_to_a_host(string host, bool isAllowed) =>
-        Assert.Equal(isAllowed, MayRead(PermissionsOf(() => null, Acl("Group:a", true) with { Host = host })));
-
-    [Fact]
-    public void Groups_begin_to_apply_to_an_open_connection_when_the_upgrade_is_finalized()
-    {
-        var whyIgnored = "not finalized";
-        var permissions = PermissionsOf(() => whyIgnored, Acl("User:ann", true), Acl("Group:a", false));
-        Assert.True(MayRead(permissions));
-        Assert.Empty(permissions.Subject!.Groups);    // a consumer group stores the subject, and an older node would drop them
-
-        whyIgnored = null;
-        Assert.False(MayRead(permissions));
-    }
+        Assert.Equal(isAllowed, MayRead(PermissionsOf(Acl("Group:a", true) with { Host = host })));
 
     private static AccessRule Acl(string principal, bool isAllowed) =>
         new(ResourceKind.Topic, "t", false, principal, AccessRule.Everything, AccessOperation.Read, isAllowed);
 
     private static bool MayRead(ClientPermissions permissions) => permissions.Allows(AccessOperation.Read, ResourceKind.Topic, "t");
 
-    private static ClientPermissions PermissionsOf(Func<string?> whyIgnored, params AccessRule[] acls)
+    private static ClientPermissions PermissionsOf(params AccessRule[] acls)
     {
         var stored = new AclTable([.. acls]);
-        return new ClientPermissions(new AccessSettings(true, []) { WhyGroupsAreIgnored = whyIgnored }, () => stored, Host)
+        return new ClientPermissions(new AccessSettings(true, []) { WhyGroupsAreIgnored = null }, () => stored, Host)
         {
             Identity = new UserIdentity("ann") { Groups = ["Group:a"] },
         };

@@ -24,15 +24,6 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_share_group_is_refused_until_all_nodes_are_upgraded()
-    {
-        Image = Image with { ClusterVersion = 8 };
-        var join = new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "m", SubscribedTopicNames = ["t"] };
-        Assert.Equal(ErrorCode.UnsupportedVersion, Error((await AskAsync<ShareGroupHeartbeatResponse>(join, 1)).ErrorCode));
-        ExpectLine("ShareGroupHeartbeat v1 refused");
-    }
-
-    [Fact]
     public async Task SASL_attempt_is_rejected_when_authentication_is_off()
     {
         var response = await AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);

@@ -23,26 +23,6 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     private const string FollowerRate = "follower.replication.throttled.rate";
     private const string FolderRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-    /// <summary>Lists the settings that release 1.0.0-rc.1 knows. Every newer setting must declare a minimum cluster version, so that it
-    /// can be set only after all nodes are upgraded.</summary>
-    [Fact]
-    public void Later_setting_declares_its_minimum_version() => Assert.Equal(
-        [
-            "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level",
-            "delete.retention.ms",
-            "file.delete.delay.ms", "flush.messages", "flush.ms", "flush.policy", "follower.replication.throttled.replicas",
-            "index.interval.bytes",
-            "leader.replication.throttled.replicas", "local.retention.bytes", "local.retention.ms", "max.compaction.lag.ms",
-            "max.message.bytes",
-            "message.downconversion.enable", "message.format.version", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms",
-            "message.timestamp.difference.max.ms", "message.timestamp.type", "min.cleanable.dirty.ratio", "min.compaction.lag.ms",
-            "min.insync.replicas",
-            "preallocate", "remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable", "retention.bytes",
-            "retention.ms",
-            "segment.bytes", "segment.index.bytes", "segment.jitter.ms", "segment.ms", "unclean.leader.election.enable",
-        ],
-        TopicSetting.All.Values.Where(setting => setting.Since == 0).Select(setting => setting.Name).Order(StringComparer.Ordinal));
-
     /// <summary>What <c>kafka-reassign-partitions --execute --throttle</c> and <c>--verify</c> send.</summary>
     [Fact]
     public async Task Reassignment_throttle_is_set_and_can_be_cleared_repeatedly()

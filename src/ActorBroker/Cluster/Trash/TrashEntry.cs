@@ -4,7 +4,7 @@ using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster.Trash;
 
-/// <summary>A topic as it was before its retention was shortened. In a cluster without <see cref="HiddenTopics"/>, a deleted topic has
+/// <summary>A topic as it was before its retention was shortened. A topic that was deleted before metadata version 13 has
 /// such an entry too.</summary>
 /// <param name="Replicas">The nodes of each partition.</param>
 /// <param name="Configs">Its own settings, and the defaults of its retention if they were about to change.</param>
@@ -87,9 +87,9 @@ internal sealed record TrashEntry(
             IsExtended = true,
             Replicas = replicas,
             ExpiresAtMs = Math.Max(earlier.ExpiresAtMs, trashed.ExpiresAtMs),
-
-            // Release 1.4.0 keeps the earlier settings, and all nodes must apply an event alike.
-            Configs = image.Supports(ClusterFeature.HiddenTopics) ? earlier.WithLongerRetention(configs, image) : earlier.Configs,
+            Configs = image.ClusterVersion >= ReplayVersions.MergedTrashSettings
+                ? earlier.WithLongerRetention(configs, image)
+                : earlier.Configs,
         };
     }
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -45,11 +44,6 @@ internal static class GroupConfigCommands
             AssignmentIntervalMs = command.Changes.GetValueOrDefault(GroupConfigured.AssignmentInterval, before?.AssignmentIntervalMs),
             Share = share.Count > 0 ? share : null,
         };
-        if (leader.RefuseWithout(ClusterFeature.GroupConfigs, sender, command.Id))
-        {
-            return;
-        }
-
         if (!after.IsEmpty && ProblemOf(after, command, leader.ProposedState.Image) is { } problem)
         {
             leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.InvalidConfig, problem));

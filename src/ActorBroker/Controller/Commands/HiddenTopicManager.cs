@@ -4,7 +4,6 @@ using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Commands;
@@ -27,6 +26,9 @@ internal sealed record PurgeTopics(
 /// <summary>On the metadata leader: hides deleted topics, undeletes them, and purges them. Each of these is one record.</summary>
 internal sealed class HiddenTopicManager(IMetadataLeader leader)
 {
+    /// <summary>Beyond this many deleted topics, the oldest leave the trash early.</summary>
+    public const int DeletedMax = DeletedTopics.CountMax / 2;
+
     /// <summary>Keeps the metadata record small.</summary>
     public const int PurgedAtOnceMax = 500;
 
@@ -40,7 +42,7 @@ internal sealed class HiddenTopicManager(IMetadataLeader leader)
 
     /// <summary>The events that delete a visible topic.</summary>
     public static IMetadataEvent[] DeletionOf(TopicImage topic, IMetadataLeader leader) =>
-        leader.Committed.Supports(ClusterFeature.HiddenTopics) && !TrashManager.BypassesTrash(topic, leader.ProposedState.Image)
+        !TrashManager.BypassesTrash(topic, leader.ProposedState.Image)
         && TrashManager.LifetimeOfEntry(leader) is var (atMs, expiresAtMs)
             ? [new TopicHidden(topic.Id, atMs, expiresAtMs)]
             : [new TopicDeleted(topic.Id, topic.Name)];
@@ -96,7 +98,7 @@ internal sealed class HiddenTopicManager(IMetadataLeader leader)
         foreach (var topic in Image.HiddenTopics.OrderByDescending(topic => (topic.Deletion!.AtMs, topic.Id)))
         {
             (topics, partitions) = (topics + 1, partitions + topic.Partitions.Length);
-            var isExcess = topics > TrashManager.DeletedMax || (topics > 1 && partitions > leader.Settings.PartitionsTotalMax);
+            var isExcess = topics > DeletedMax || (topics > 1 && partitions > leader.Settings.PartitionsTotalMax);
             if (isExcess || topic.Deletion!.ExpiresAtMs <= nowMs) due.Add(topic);
         }
 

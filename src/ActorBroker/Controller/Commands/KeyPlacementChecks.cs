@@ -8,8 +8,7 @@ using Akka.Event;
 
 namespace ActorBroker.Controller.Commands;
 
-/// <summary>Command: take a leader's report. It is idempotent, and answered by <see cref="MetadataCommitted"/>. Only the leader of an
-/// indexed topic sends it, so all nodes have <see cref="Versions.ClusterFeature.KeyIndex"/>.</summary>
+/// <summary>Command: take a leader's report. It is idempotent, and answered by <see cref="MetadataCommitted"/>.</summary>
 internal sealed record ReportKeyPlacement(
     [property: JsonPropertyName("Id")] RequestId Id,
     [property: JsonPropertyName("Report")] KeyPlacementChecked Report) : IControllerCommand;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -21,13 +20,6 @@ internal sealed class QuotaCommands(IMetadataLeader leadership)
         }
 
         var image = leadership.ProposedState.Image;
-        var isNewKind = command.Entity.Type == QuotaEntity.UserAndClientId
-            || command.Changes.GetValueOrDefault(QuotaKey.ControllerMutationRate) is not null;
-        if (isNewKind && leadership.RefuseWithout(ClusterFeature.WiderValues, sender, command.Id))
-        {
-            return;
-        }
-
         var entity = command.Entity.Normalized();
         var before = image.Quotas.GetValueOrDefault(entity, ImmutableDictionary<string, double>.Empty);
         var limits = command.Changes.Aggregate(

@@ -44,11 +44,6 @@ internal static class RestoreCommands
         var totals = new TopicTotals(state.Image);
         foreach (var topic in command.Topics.Where(topic => leader.ProposedState.Image.Topic(topic.Id) is null))
         {
-            if (leader.RefuseWithout(FeatureGate.NeededBy(topic.Configs), sender, command.Id))
-            {
-                return;
-            }
-
             var isTaken = state.Image.Topic(topic.Name) is not null;
             if (isTaken || Placement.Assign(
                 state.Image, topic.Partitions, topic.Replicas, null, leader.SuitsNewPartitions, totals) is not { } placed)

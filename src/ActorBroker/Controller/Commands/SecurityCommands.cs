@@ -4,7 +4,6 @@ using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -59,12 +58,6 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
             Refuse(
                 sender, command.Id, ControllerError.InvalidRule,
                 $"The limit is {RulesMax} ACLs: use prefixes of names instead of many names.");
-            return;
-        }
-
-        if (changed.Added.Any(rule => rule.FindProblem() is not null)
-            && leadership.RefuseWithout(ClusterFeature.WiderValues, sender, command.Id))
-        {
             return;
         }
 

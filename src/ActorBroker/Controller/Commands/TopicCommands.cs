@@ -36,11 +36,6 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        if (leadership.RefuseWithout(FeatureGate.NeededBy(command.Configs), sender, command.Id))
-        {
-            return;
-        }
-
         var image = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.ForNewTopics(ProposedImage) : ProposedImage;
         var factor = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.In(image) : command.ReplicationFactor;
         if (Place(image, command.Assignment, partitions, factor, null) is not { } replicas)
@@ -187,11 +182,6 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (wrong is not null)
         {
             Refuse(sender, command.Id, ControllerError.InvalidConfig, isForAll ? wrong : $"Topic {topic.Name}: {wrong}");
-            return;
-        }
-
-        if (leadership.RefuseWithout(FeatureGate.NeededBy(configs), sender, command.Id))
-        {
             return;
         }
 

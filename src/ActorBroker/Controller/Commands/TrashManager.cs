@@ -4,7 +4,6 @@ using ActorBroker.Cluster.Trash;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Commands;
 
@@ -12,16 +11,12 @@ namespace ActorBroker.Controller.Commands;
 internal sealed record ChangeTrash(
     [property: JsonPropertyName("Id")] RequestId Id,
     [property: JsonPropertyName("Purged")] TrashPurged? Purged = null,
-    [property: JsonPropertyName("Saved")] TrashOffsetsSaved? Saved = null,
     [property: JsonPropertyName("Trimmed")] TrashTrimmed? Trimmed = null) : IControllerCommand;
 
-/// <summary>On the metadata leader: gives an entry in the trash to each topic that a change would take records from, and ends the entries
-/// that expire. <see cref="HiddenTopicManager"/> takes deleted topics over once the cluster supports that.</summary>
+/// <summary>On the metadata leader: gives an entry in the trash to each topic whose retention a change shortens, and ends the entries
+/// that expire. <see cref="HiddenTopicManager"/> has the deleted topics.</summary>
 internal sealed class TrashManager(IMetadataLeader leader)
 {
-    /// <summary>Beyond this many deleted topics, the oldest leave the trash early.</summary>
-    public const int DeletedMax = DeletedTopics.CountMax / 2;
-
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private TimeSpan _nextCheck;
@@ -48,8 +43,9 @@ internal sealed class TrashManager(IMetadataLeader leader)
     {
         var before = leader.ProposedState.Image;
         var changesDefaults = events.Any(change => change is TopicConfigured { Name: "" } or NodeSettingsDeclared or NodeRemoved);
-        TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : events.Select(TopicOf).OfType<TopicImage>()];
-        if (affected.Length == 0 || !leader.Committed.Supports(ClusterFeature.Trash) || LifetimeOfEntry(leader) is not var (atMs, untilMs))
+        var configured = events.OfType<TopicConfigured>().Select(change => before.Topic(change.Name));
+        TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : configured.OfType<TopicImage>()];
+        if (affected.Length == 0 || LifetimeOfEntry(leader) is not var (atMs, untilMs))
         {
             return events;
         }
@@ -57,31 +53,21 @@ internal sealed class TrashManager(IMetadataLeader leader)
         var after = leader.ProposedState.Apply(events, before.Version).Image;
         var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
 
-        // An entry needs the earlier defaults, and in the first moments of a cluster or a finalization no node has declared them.
+        // An entry needs the earlier defaults, and in the first moments of a new or migrated cluster no node has declared them.
         IMetadataEvent[] own =
             before.Agreed.Nodes.IsEmpty ? [new NodeSettingsDeclared(leader.Settings.Node.Id.Value, leader.Settings.Declared)] : [];
         return affected.Where(LosesRecords).Select(topic => topic.Id).Order().ToArray() is [_, ..] ids
             ? [.. own, new TopicsTrashed(ids, atMs, untilMs, changesDefaults), .. events]
             : events;
 
-        TopicImage? TopicOf(IMetadataEvent change) => change switch
-        {
-            TopicDeleted deleted when !leader.Committed.Supports(ClusterFeature.HiddenTopics) => before.Topic(deleted.TopicId),
-            TopicConfigured configured => before.Topic(configured.Name),
-            _ => null,
-        };
-
-        bool LosesRecords(TopicImage topic) => !BypassesTrash(topic, before)
-            && (after.Topic(topic.Id) is not { } changed || KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs)));
+        bool LosesRecords(TopicImage topic) => !BypassesTrash(topic, before) && after.Topic(topic.Id) is { } changed
+            && KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs));
     }
 
     public void Execute(ChangeTrash command, CommandSender sender)
     {
-        IMetadataEvent?[] events = [command.Purged, command.Saved, command.Trimmed];
-        if (!leader.RefuseWithout(ClusterFeature.Trash, sender, command.Id))
-        {
-            RestoreCommands.Commit(leader, [.. events.OfType<IMetadataEvent>()], command.Id, sender);
-        }
+        IMetadataEvent?[] events = [command.Purged, command.Trimmed];
+        RestoreCommands.Commit(leader, [.. events.OfType<IMetadataEvent>()], command.Id, sender);
     }
 
     public void OnTick()
@@ -94,9 +80,7 @@ internal sealed class TrashManager(IMetadataLeader leader)
 
         _nextCheck = leader.Now + CheckInterval;
         var nowMs = RetentionTime.Of(leader.Settings.Clock).DeletionMs;
-        var excess = image.Trash.Count <= DeletedMax ? []
-            : image.Trash.Values.Where(entry => image.Topic(entry.TopicId) is null).OrderByDescending(entry => entry.AtMs).Skip(DeletedMax);
-        if (image.Trash.Values.Where(entry => entry.ExpiresAtMs <= nowMs).Union(excess).ToArray() is not [_, ..] expired)
+        if (image.Trash.Values.Where(entry => entry.ExpiresAtMs <= nowMs).ToArray() is not [_, ..] expired)
         {
             return;
         }

@@ -1,7 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Leaders;
 
@@ -19,13 +18,12 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
         var node = new NodeId(request.Node);
         var known = image.Nodes.GetValueOrDefault(node);
         var isEmpty = known is not null && known.FolderId != request.FolderId;
-        if (image.Supports(ClusterFeature.IsrResets) && (isEmpty || known?.Process != request.Process))
+        if (isEmpty || known?.Process != request.Process)
         {
-            var mayReturn = isEmpty && image.Supports(ClusterFeature.ReturningDirectories);
             yield return new NodeStarted(request.Node, request.Process, isEmpty)
             {
-                FormerFolder = mayReturn ? known!.FolderId : Guid.Empty,
-                HasReturned = mayReturn && request.ClusterId != Guid.Empty,
+                FormerFolder = isEmpty ? known!.FolderId : Guid.Empty,
+                HasReturned = isEmpty && request.ClusterId != Guid.Empty,
             };
         }
 

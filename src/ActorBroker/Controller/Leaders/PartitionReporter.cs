@@ -1,7 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Partitions;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Controller.Leaders;
@@ -44,8 +43,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
             return;
         }
 
-        if (image.Supports(ClusterFeature.IsrResets) && partition.Replicas.Contains(context.Id)
-            && !partition.ReplicasWithLostLog.Contains(context.Id))
+        if (partition.Replicas.Contains(context.Id) && !partition.ReplicasWithLostLog.Contains(context.Id))
         {
             leader.Send(new ReportLogLoss(new ReplicaWithLostLog(lost.TopicId, number, context.Id.Value), partition.Epoch.Value));
         }

@@ -3,7 +3,6 @@ using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -56,18 +55,13 @@ internal sealed class NodeRegistration(
     }
 
     /// <summary>Registers again if the departure or the registration of this node's previous process was committed after the current
-    /// process had registered, or if a finalized upgrade allows it to declare its settings.
-    /// Nothing else corrects the metadata, so call this method on each tick until a shutdown begins.</summary>
+    /// process had registered. Nothing else corrects the metadata, so call this on each tick until a shutdown begins.</summary>
     public void RenewIfDeparted()
     {
         var (node, self) = (replica.Image.Nodes.GetValueOrDefault(context.Id), context.Settings.Node);
         var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
             && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
-
-        var mustDeclare = node is { IsDecommissioned: false } && node.Process == context.Settings.Process
-            && replica.Image.Supports(ClusterFeature.AgreedSettings) && !replica.Image.Agreed.Has(context.Id, context.Settings.Declared);
-
-        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsDecommissioned: false } || showsPreviousProcess || mustDeclare)
+        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsDecommissioned: false } || showsPreviousProcess)
             && _admission.IsDue())
         {
             SendToLeader();
@@ -86,7 +80,7 @@ internal sealed class NodeRegistration(
         {
             _nextVerification = context.Now + VerifyInterval;
         }
-        else if (context.Now >= _nextVerification && image.Supports(ClusterFeature.RegistrationChecks))
+        else if (context.Now >= _nextVerification)
         {
             _nextVerification = context.Now + VerifyInterval;
             SendToAll(Request() with { IsRunning = true });

@@ -60,7 +60,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             // Its metadata replica has left the quorum, and the current incarnation may have voted.
             client.Tell(new NodeRejected("it needs a new incarnation", command.FolderId) { ReplacedIncarnation = command.Incarnation });
         }
-        else if (!MustIgnore(id, command))
+        else if (!_proposed.Contains(id))    // a retry is ignored while the first request is pending
         {
             Admit(command, known, client);
         }
@@ -294,11 +294,6 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     /// all others, and would take them offline.</summary>
     private bool IsFalselySuspected(NodeImage node) => leadership.Peers.IsMember(node) && leadership.IsReplicating(node.Id);
 
-    /// <summary>A retry is ignored while the first request is pending. A node that lost its state is ignored while the metadata version is
-    /// too old to record its process ID, because each of its retries would then raise its incarnation again.</summary>
-    private bool MustIgnore(NodeId id, RegisterNode command) =>
-        _proposed.Contains(id) || (command.HasLostState && !leadership.ProposedState.Image.Supports(ClusterFeature.IsrResets));
-
     /// <summary>How many of the node's partitions lose their majority without it, and how many it holds.</summary>
     private (int Stopped, int Held) CountOfflineWithout(NodeId node)
     {
@@ -366,8 +361,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private IEnumerable<IMetadataEvent> DeclarationsOf(RegisterNode command)
     {
         var state = leadership.ProposedState;
-        if (command.Settings is { } settings && leadership.Committed.Supports(ClusterFeature.AgreedSettings)
-            && !state.Image.Agreed.Has(new NodeId(command.Node), settings))
+        if (command.Settings is { } settings && !state.Image.Agreed.Has(new NodeId(command.Node), settings))
         {
             yield return new NodeSettingsDeclared(command.Node, settings);
         }
@@ -410,8 +404,6 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         var obstacle = command.Incarnation == known.Incarnation
                 ? $"If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
-            : !leadership.Committed.Supports(ClusterFeature.ReturningDirectories)
-                ? $"Keep this one: {ClusterFeature.ReturningDirectories.Refusal}"
             : command.AkkaAddress != known.AkkaAddress ? "To return to this one, start it at that address"
             : null;
         return obstacle is null ? null

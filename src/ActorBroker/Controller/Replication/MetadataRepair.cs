@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Replication;
@@ -60,14 +59,7 @@ internal sealed class MetadataRepair(
 
         _transfer = null;
         var nodes = context.Peers.OtherMembers.Select(address => context.Peers.At(address)!.Node.Value).ToArray();
-        foreach (var link in nodes.Select(context.Links.Find).Where(link => link is { EventsVersion: null }))
-        {
-            // A link learns its peer's version when it is first used, so send a dummy request that every release can read.
-            link!.Actor.Tell(new FetchSnapshotPart(Guid.Empty, EndOffset: 0, Position: 0), context.Self);
-        }
-
-        var due = Array.FindAll(
-            nodes, node => ClusterFeature.Repair.IsIn(context.Links.Find(node)?.EventsVersion) && NextRequestTimeOf(node) <= context.Now);
+        var due = Array.FindAll(nodes, node => context.Links.Find(node) is not null && NextRequestTimeOf(node) <= context.Now);
         if (due.Length > 0)
         {
             _received.ResetWrittenCount();

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Groups.Sharing;
 
@@ -139,9 +138,7 @@ internal sealed class ShareGroup
 
         return new ShareHeartbeatResponded(beat.Id, AssignmentEpoch, interval, includesAssignment ? member.Assigned : null)
         {
-            NewTopics = image.Supports(ClusterFeature.ShareTopicStarts)
-                ? [.. member.Profile.Topics.Where(topic => IsNew(topic, image))]
-                : [],
+            NewTopics = [.. member.Profile.Topics.Where(topic => IsNew(topic, image))],
         };
     }
 

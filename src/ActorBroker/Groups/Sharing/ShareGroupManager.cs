@@ -2,7 +2,6 @@ using ActorBroker.Cluster;
 using ActorBroker.Coordination;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Groups.Sharing;
@@ -201,7 +200,7 @@ internal sealed class ShareGroupManager(
     private (byte[] Key, byte[]? Value)[] RecordPartitionCounts(ShareGroup group, AlterShareOffsets alter) =>
     [
         .. TopicsOf(alter.Offsets.Select(each => each.Partition.TopicId))
-            .Where(topic => metadata.Current.Supports(ClusterFeature.ShareTopicStarts) && !group.TopicStarts.ContainsKey(topic.Name))
+            .Where(topic => !group.TopicStarts.ContainsKey(topic.Name))
             .Select(topic => Begin(group, topic.Name, new TopicStart(topic.Id, 0, [.. topic.Partitions.Select(_ => -1L)]))),
     ];
 

@@ -3,7 +3,6 @@ using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Ranking;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -70,8 +69,7 @@ internal sealed class DiskSpeedActor : ReceiveActor, IWithTimers
             : _detector.Problem is not null ? NodeRank.SlowDisk
             : NodeRank.Healthy;
         _storage.Ranks.OnReports(rank, _detector.PeerRanks);
-        if ((_detector.NeedsReports || _hangs.NeedsReports || rank != NodeRank.Healthy || rank != before)
-            && image.Supports(ClusterFeature.SlowDiskDetection))
+        if (_detector.NeedsReports || _hangs.NeedsReports || rank != NodeRank.Healthy || rank != before)
         {
             var report = Report(isRequest: true);
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))

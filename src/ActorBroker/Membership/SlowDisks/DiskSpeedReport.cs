@@ -4,8 +4,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Membership.SlowDisks;
 
-/// <summary>A peer RPC with a node's disk latencies. Sent only in a cluster with
-/// <see cref="Versions.ClusterFeature.SlowDiskDetection"/>.</summary>
+/// <summary>A peer RPC with a node's disk latencies.</summary>
 /// <param name="WriteMs">See <see cref="LatencyHistory.RecentMs"/>.</param>
 /// <param name="FlushMs">The same for flushes.</param>
 /// <param name="IsSlow">The node should not lead.</param>
@@ -17,11 +16,11 @@ internal sealed record DiskSpeedReport(
     [property: JsonPropertyName("IsSlow")] bool IsSlow,
     [property: JsonPropertyName("IsRequest")] bool IsRequest) : ICoordinatorRpc
 {
-    /// <summary>See <see cref="Storage.NodeRanks.Reported"/>. Release 1.3.0 neither sends nor reads it.</summary>
+    /// <summary>See <see cref="Storage.NodeRanks.Reported"/>.</summary>
     [JsonPropertyName("Rank")]
     public NodeRank Rank { get; init; } = IsSlow ? NodeRank.SlowDisk : NodeRank.Healthy;
 
-    /// <summary>See <see cref="HungDiskDetector.IsResponsive"/>. Release 1.3.0 does not send it.</summary>
+    /// <summary>See <see cref="HungDiskDetector.IsResponsive"/>.</summary>
     [JsonPropertyName("IsResponsive")]
     public bool IsResponsive { get; init; }
 }

@@ -2,7 +2,6 @@ using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Hosting;
@@ -63,7 +62,7 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Sh
     /// <summary>Has the followers of a passivated leader open their logs now, instead of when its records reach them.</summary>
     public void ActivateFollowers(HostedPartition partition)
     {
-        if (partition.Replica?.Role.Leader?.Node == node.Id.Value && node.Peers.Supports(ClusterFeature.FollowerActivation))
+        if (partition.Replica?.Role.Leader?.Node == node.Id.Value)
         {
             var message = new ActivateReplica(partition.TopicId, partition.Name.Partition);
             foreach (var follower in partition.Assigned.Replicas.Where(replica => replica != node.Id))

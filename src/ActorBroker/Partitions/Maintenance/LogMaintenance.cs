@@ -5,7 +5,6 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Maintenance;
@@ -29,7 +28,7 @@ internal sealed class LogMaintenance(
         || (actor.Topic.IsCompacted && (IsCompacting || (!actor.Topic.IsHidden && HasCompactionLeft)));
 
     /// <summary>A link or a restore can bring an erasure into a cluster that may still be rolled back.</summary>
-    public bool IsErasurePending => log.Erasures.IsPending && actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure);
+    public bool IsErasurePending => log.Erasures.IsPending;
 
     /// <summary>Whether <see cref="AfterMessage"/> has more to do than updating the metrics.</summary>
     public bool HasChores => actor.Topic.IsCompacted || log.Erasures.IsPending || _erasure is not null || log.DelayedRecords is not null

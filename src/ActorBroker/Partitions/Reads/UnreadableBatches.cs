@@ -21,7 +21,7 @@ internal sealed class UnreadableBatches(ILoggingAdapter log, TimeProvider clock)
         {
             log.Error(
                 "{0}: the batches for offsets {1}..{2} arrived damaged from node {3} and were not stored; it sends them again. If this "
-                    + "repeats, check the network and the memory of both nodes, or the disk of a leader that is older than 1.3.0{4}",
+                    + "repeats, check the network and the memory of both nodes{4}",
                 partition, request.RecordsFrom, request.RecordsEnd - 1, request.From.Node, LogRateLimiter.SuppressedSuffix(suppressed));
         }
     }

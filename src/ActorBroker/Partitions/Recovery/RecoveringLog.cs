@@ -8,7 +8,6 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Partitions.Recovery;
@@ -163,14 +162,11 @@ internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, 
         {
             DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
             BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId, TieredLog.UploadedOffsetsIn),
-            WrittenEndPath = NotePath(),
-            LaterWrittenEndPath = NotePath,    // a busy log stays open when an upgrade is finalized
+            WrittenEndPath = notes.Prepare(Context.TopicId, number),
         });
         Report(Log, Log.Recovery);
         Context.Storage.Disposal.KeepCutFiles(Log);
         return Log;
-
-        string? NotePath() => Context.Peers.Supports(ClusterFeature.ReplicaFacts) ? notes.Prepare(Context.TopicId, number) : null;
     }
 
     private void ClaimFolder()

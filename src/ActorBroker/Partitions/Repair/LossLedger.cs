@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Repair;
@@ -34,7 +33,7 @@ internal sealed class LossLedger(IReplicaView actor, Replica replica)
     /// <summary>The offsets of a linked topic belong to its source, so its replicas cannot announce anything.</summary>
     public void OnGivenUp(Offset from, Offset end)
     {
-        if (Context.Peers.Supports(ClusterFeature.ReplicatedLosses) && !actor.Topic.Link.IsLinked && CommittedEndAt(from) is null)
+        if (!actor.Topic.Link.IsLinked && CommittedEndAt(from) is null)
         {
             Add(new LostRange(from.Value, end.Value, Log.EpochAt(end + -1).Value, Markers: CountMarkers(from, end)));
         }

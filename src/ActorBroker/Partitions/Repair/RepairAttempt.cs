@@ -2,7 +2,6 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Repair;
@@ -236,7 +235,6 @@ internal sealed class RepairAttempt(IReplicaView actor, Replica replica, RangeRe
     private string? WhyUnreachable(int node) =>
         node == ObjectStore ? Range.End <= Log.Offsets.HighWatermark ? null : "cannot be used until the partition has a leader"
         : actor.Peers.Sessions.GetValueOrDefault(node) == PeerSession.None ? "is offline"
-        : !PartitionContext.Peers.Supports(ClusterFeature.Repair) ? "cannot be asked until all nodes are upgraded"
         : null;
 
     private void Send(int source)

@@ -14,7 +14,6 @@ using ActorBroker.Ranking;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -111,7 +110,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     public ref TransferTimer Transfers => ref _transfers;
 
-    bool IReplicatedLogHost.StoresControlInHardState => PartitionContext.Peers.Supports(ClusterFeature.ControlEntries);
+    bool IReplicatedLogHost.StoresControlInHardState => true;
 
     private PartitionContext PartitionContext => _actor.PartitionContext;
 
@@ -607,7 +606,7 @@ internal sealed class Replica : IReplicatedLogHost
             _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Maintenance.TombstonesMax.Value) : (ReplicaSummary.NotCompacted, 0);
         var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax)
         {
-            LogFacts = Tier.Root is not null && PartitionContext.Peers.Supports(ClusterFeature.ReplicaFacts) ? Log.Facts : null,
+            LogFacts = Tier.Root is not null ? Log.Facts : null,
         };
         if (!summary.IsStable(Assignment))
         {

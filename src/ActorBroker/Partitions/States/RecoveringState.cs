@@ -9,7 +9,6 @@ using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -130,13 +129,12 @@ internal sealed class RecoveringState(
     }
 
     private Voters VotersOf(ReplicaIdentity identity) => !actor.HasPeers ? Voters.One
-        : identity is { IsStored: true, State.Memberships: [.., { Membership.Voters.Length: 2 }] }
-            && PartitionContext.Peers.Supports(ClusterFeature.IsrResets) ? Voters.Two
+        : identity is { IsStored: true, State.Memberships: [.., { Membership.Voters.Length: 2 }] } ? Voters.Two
         : Voters.More;
 
     private LossRecord LossRecordOf(ReplicaAssignment assignment) => assignment.MayHaveLostRecords ? LossRecord.Majority
         : assignment is { HasLostLog: false, IsSoleSurvivor: false } && assignment.Replicas.Contains(PartitionContext.Node)
-            && PartitionContext.Peers.Supports(ClusterFeature.IsrResets) ? LossRecord.Unaware
+            ? LossRecord.Unaware
         : LossRecord.Acknowledged;
 
     private void Explain(RecoveryCase found, ReplicaAssignment assignment)

@@ -2,7 +2,7 @@ namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>The checkpoint of remote compaction. It is part of the replicated tiering state (<c>RemoteRoot</c>), so it survives elections
 /// and restarts.</summary>
-/// <remarks>A leader of an older version drops the checkpoint, and so does a restore. Compaction then only repeats some work.</remarks>
+/// <remarks>A restore drops the checkpoint. Compaction then only repeats some work.</remarks>
 /// <param name="DeletedTo">For every tombstone before this offset, the earlier records of its key have been removed. 0 if that is known
 /// only up to <c>RemoteSummary.CleanedTo</c>.</param>
 /// <param name="DeletedMs">When the last pass over tombstones ended.</param>

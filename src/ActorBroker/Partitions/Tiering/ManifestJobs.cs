@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Tiering;
@@ -113,8 +112,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
             && (_last == Repair || Loss is null) && (_last == Erasure || !IsDue(Erasure, committed))
             && _resources.Compactions.CurrentCount > 0)
         {
-            var isResumable = actor.PartitionContext.Peers.Supports(ClusterFeature.ResumableCompaction);
-            var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock, isResumable);
+            var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock);
             var (keptFrom, localCleanEnd) = (TombstonesKeptFrom.Value, LocalCleanEnd);
             _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom, localCleanEnd), cancel));
         }

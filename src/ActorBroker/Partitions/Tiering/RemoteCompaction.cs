@@ -7,9 +7,7 @@ namespace ActorBroker.Partitions.Tiering;
 /// <summary>One step of a compaction pass over a partition's remote segments. It resumes from the checkpoint in the partition's
 /// replicated tiering state.</summary>
 /// <remarks>A pass downloads every new segment, and an older one only if it may contain a key of the offset map.</remarks>
-/// <param name="isResumable">Whether all nodes can store a checkpoint. Otherwise the pass runs in one step.</param>
-internal sealed class RemoteCompaction(
-    ManifestEditor editor, TopicSettings topic, TierResources resources, TimeProvider clock, bool isResumable)
+internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topic, TierResources resources, TimeProvider clock)
 {
     /// <summary>Limits the offset map, because it must fit into one array when it is saved.</summary>
     private const int KeysMax = 1 << 26;
@@ -20,8 +18,6 @@ internal sealed class RemoteCompaction(
     private readonly ArrayBufferWriter<byte> _rewritten = new();
 
     private RemoteSummary Before => editor.Summary;
-
-    private bool IsStepFull => isResumable && _objects.IsStepFull;
 
     /// <summary>Writes the new objects, and leaves the manifest to <see cref="CompactionStep.ApplyAsync"/>.</summary>
     /// <param name="localCleanEnd">See <see cref="Maintenance.LogMaintenance.LocalCleanEnd"/>.</param>
@@ -61,7 +57,7 @@ internal sealed class RemoteCompaction(
 
     private (CompactionPass, BatchCompactor) Begin(long keptFrom)
     {
-        var mapsAll = !isResumable || Before.IsFullPassDue(topic, editor.DeletionMs);
+        var mapsAll = Before.IsFullPassDue(topic, editor.DeletionMs);
         var areTombstonesDue = Before.AreTombstonesDue(topic, keptFrom, editor.DeletionMs);
         var pass = new CompactionPass(
             MapsOnlyTombstones: !mapsAll,
@@ -98,7 +94,7 @@ internal sealed class RemoteCompaction(
         var (segments, hasMore) = await SegmentsAsync(pass.MappedTo, pass.MapEnd);
         foreach (var segment in segments)
         {
-            if (IsStepFull)
+            if (_objects.IsStepFull)
             {
                 return pass;
             }
@@ -127,7 +123,7 @@ internal sealed class RemoteCompaction(
         var (segments, hasMore) = await SegmentsAsync(Math.Max(pass.RewrittenTo, Before.Start), EndOf(pass));
         var (done, hasTombstones) = (0, pass.HasTombstones);
         SegmentKeys?[] lists = [];
-        for (; done < segments.Length && (done == 0 || !IsStepFull); done++)
+        for (; done < segments.Length && (done == 0 || !_objects.IsStepFull); done++)
         {
             if (done % ListsAtOnce == 0)
             {
@@ -167,9 +163,9 @@ internal sealed class RemoteCompaction(
     /// <summary>The segments of [from, end) that this step may take, and whether more follow.</summary>
     private async Task<(RemoteExtent[] Segments, bool HasMore)> SegmentsAsync(long from, long end)
     {
-        var countMax = isResumable ? CompactionObjects.StepSegments : int.MaxValue - 1;
-        var found = from < end ? await editor.SegmentsAsync(from, end).Take(countMax + 1).ToArrayAsync(editor.Cancel) : [];
-        return found.Length > countMax ? (found[..countMax], true) : (found, false);
+        const int CountMax = CompactionObjects.StepSegments;
+        var found = from < end ? await editor.SegmentsAsync(from, end).Take(CountMax + 1).ToArrayAsync(editor.Cancel) : [];
+        return found.Length > CountMax ? (found[..CountMax], true) : (found, false);
     }
 
     private Task<AbortedTransaction[]> DownloadAsync(RemoteExtent segment) => _objects.DownloadAsync(segment, _read);

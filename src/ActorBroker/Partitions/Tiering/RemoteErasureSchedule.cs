@@ -1,6 +1,5 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.Maintenance;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Partitions.Tiering;
 
@@ -54,6 +53,5 @@ internal sealed class RemoteErasureSchedule(IPartitionView actor, PartitionLog l
         && !(root.Summary.OldestBytes > 0 && root.Summary.OldestEnd <= root.Start);
 
     /// <summary>A failover may have dropped the erasure that an inherited root names.</summary>
-    private long WantedIn(RemoteRoot root) => !actor.PartitionContext.Peers.Supports(ClusterFeature.Erasure) ? 0
-        : Math.Clamp(root.Erasure.Wanted, log.Erasures.End.Value, log.Offsets.End.Value);
+    private long WantedIn(RemoteRoot root) => Math.Clamp(root.Erasure.Wanted, log.Erasures.End.Value, log.Offsets.End.Value);
 }

@@ -4,7 +4,6 @@ using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.States;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Tiering;
@@ -112,7 +111,7 @@ internal sealed class TieringLeader : IDisposable
         _tick?.Cancel();
         _tick = _actor.ActorContext.System.Scheduler.ScheduleTellOnceCancelable(
             Settings.UploadInterval < TickMax ? Settings.UploadInterval : TickMax, _actor.ActorContext.Self, TierTick.Instance, null);
-        if (_leader.CanPropose && _actor.PartitionContext.Peers.Supports(ClusterFeature.TieredStorage) && TryCompleteProposal())
+        if (_leader.CanPropose && TryCompleteProposal())
         {
             Advance();
         }

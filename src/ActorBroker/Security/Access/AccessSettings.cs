@@ -19,8 +19,8 @@ internal sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperU
     /// <summary>The topic that audit entries are written to now; null: none.</summary>
     internal string? CurrentAuditTopic => FindAuditTopic?.Invoke() ?? AuditTopic;
 
-    /// <summary>Returns null while ACLs for the groups in a token are enforced.</summary>
-    internal Func<string?> WhyGroupsAreIgnored { get; init; } = () => GroupAcls.NoClaim;
+    /// <summary>Null if ACLs for the groups in a token are enforced.</summary>
+    internal string? WhyGroupsAreIgnored { get; init; } = GroupAcls.NoClaim;
 
     /// <summary>Why a valid ACL does not have the intended effect, or null if it does.</summary>
     internal string? WhyIneffective(AccessRule acl) =>
@@ -28,5 +28,5 @@ internal sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperU
         : acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
         ? "its principal has the prefix twice"
         : !acl.IsAllowed && SuperUsers.Contains(acl.Principal) ? "ACLs do not apply to super-users"
-        : GroupAcls.FindProblem(acl with { IsPrefix = false }, WhyGroupsAreIgnored());
+        : GroupAcls.FindProblem(acl with { IsPrefix = false }, WhyGroupsAreIgnored);
 }

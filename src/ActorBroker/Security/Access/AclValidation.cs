@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Security.Access;
 
 /// <summary>Which ACLs are stored: all that Kafka stores, including those that can never match a request here.</summary>
-/// <remarks><see cref="AccessRule.FindProblem"/> is stricter. Nodes of 1.0.0 read only the ACLs that pass it.</remarks>
+/// <remarks><see cref="AccessRule.FindProblem"/> is stricter.</remarks>
 internal static class AclValidation
 {
     /// <summary>The protocol's highest resource type, <c>User</c>.</summary>

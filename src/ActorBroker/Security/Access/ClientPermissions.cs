@@ -35,7 +35,8 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
         set
         {
             _identity = value;
-            SetSubject(new AclSubject(AccessRule.UserPrefix + value.Name, host));
+            var user = new AclSubject(AccessRule.UserPrefix + value.Name, host);
+            SetSubject(settings.WhyGroupsAreIgnored is null ? user with { Groups = value.Groups } : user);
             _isSubjectToAcls = settings.IsOn && !settings.SuperUsers.Contains(_subject.Principal);
         }
     }
@@ -44,7 +45,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
     public bool IsSubjectToAcls => _isSubjectToAcls;
 
     /// <summary>The identity to check ACLs against later; null if ACLs do not apply to this client.</summary>
-    public AclSubject? Subject => _isSubjectToAcls ? CurrentSubject() : null;
+    public AclSubject? Subject => _isSubjectToAcls ? _subject : null;
 
     /// <summary>Whether no ACL allows this client anything.</summary>
     public bool HasNoPermissions()
@@ -71,7 +72,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
             return false;
         }
 
-        var (current, subject) = (acls(), CurrentSubject());
+        var (current, subject) = (acls(), _subject);
         if (name.Length > CachedNameLengthMax)
         {
             return current.Allows(subject, operation, resource, name);
@@ -101,7 +102,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
 
     /// <inheritdoc cref="AclTable.AllowsSome(string, string, AccessOperation, ResourceKind)"/>
     public bool AllowsSome(AccessOperation operation, ResourceKind resource) =>
-        !_isSubjectToAcls || acls().AllowsSome(CurrentSubject(), operation, resource);
+        !_isSubjectToAcls || acls().AllowsSome(_subject, operation, resource);
 
     /// <summary>The authorized operations on a resource, as a bit field (KIP-430).</summary>
     public int OperationsOn(ResourceKind resource, string name)
@@ -113,17 +114,6 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
         }
 
         return bits;
-    }
-
-    /// <summary>Includes the user's groups once the cluster supports them, which can begin while the client is connected.</summary>
-    private AclSubject CurrentSubject()
-    {
-        if (_subject.Groups.Count != _identity.Groups.Count && settings.WhyGroupsAreIgnored() is null)
-        {
-            SetSubject(_subject with { Groups = _identity.Groups });
-        }
-
-        return _subject;
     }
 
     private void SetSubject(AclSubject subject)

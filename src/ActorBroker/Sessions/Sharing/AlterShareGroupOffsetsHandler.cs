@@ -13,11 +13,6 @@ internal sealed class AlterShareGroupOffsetsHandler() : RequestHandler<AlterShar
 {
     protected override void Handle(PendingRequest request, AlterShareGroupOffsetsRequest body)
     {
-        if (ShareGroupErrors.RefuseDuringUpgrade(request, body))
-        {
-            return;
-        }
-
         var response = new AlterShareGroupOffsetsResponse();
         Dictionary<GroupPartition, long> offsets = [];
         foreach (var wanted in body.Topics)

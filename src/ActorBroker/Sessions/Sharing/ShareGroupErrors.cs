@@ -1,7 +1,6 @@
 using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Sharing;
 
@@ -16,17 +15,4 @@ internal static class ShareGroupErrors
         GroupError.FencedEpoch or GroupError.UnknownMember => "join the share group again with epoch 0",
         _ => null,
     };
-
-    /// <summary>An older node could neither coordinate the group nor deliver its records.</summary>
-    public static bool RefuseDuringUpgrade(PendingRequest request, IRequest body)
-    {
-        if (request.Node.Metadata.Current.Supports(ClusterFeature.ShareGroups))
-        {
-            return false;
-        }
-
-        request.LogRejection(ClusterFeature.ShareGroups.Refusal);
-        request.Refuse(body, ErrorCode.UnsupportedVersion, ClusterFeature.ShareGroups.Refusal);
-        return true;
-    }
 }

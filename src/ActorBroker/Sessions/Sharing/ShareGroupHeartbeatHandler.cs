@@ -19,7 +19,7 @@ internal sealed class ShareGroupHeartbeatHandler() : RequestHandler<ShareGroupHe
             request.LogRejection(clientError);
             request.Refuse(body, ErrorCode.InvalidRequest, clientError);
         }
-        else if (body.MemberEpoch != ShareHeartbeat.Join || !ShareGroupErrors.RefuseDuringUpgrade(request, body))
+        else
         {
             var topics = body.SubscribedTopicNames?.Where(name => name.Length <= TopicNames.LengthMax).Distinct();
             var beat = new ShareHeartbeat(

@@ -165,17 +165,6 @@ public sealed class RemoteCompactionTests : IDisposable
             [.. records.Where(each => each.Contains('=', StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
     }
 
-    [Fact]
-    public async Task Before_all_nodes_are_upgraded_a_pass_is_one_step_and_the_manifest_pointer_has_no_new_field()
-    {
-        _settings = _settings with { BytesPerSecond = SegmentBytes };
-        await FillAsync(20);
-
-        await StepAsync(isResumable: false);
-
-        Assert.Equal((default, _root.Summary.End), (_root.Summary.Progress, _root.Summary.CleanedTo));
-    }
-
     private async Task FillAndCompactAsync(int segments)
     {
         await FillAsync(segments);
@@ -213,12 +202,10 @@ public sealed class RemoteCompactionTests : IDisposable
         }
     }
 
-    private Task StepAsync() => StepAsync(isResumable: true);
-
-    private async Task StepAsync(bool isResumable)
+    private async Task StepAsync()
     {
         var resources = new TierResources(1, _settings, _clock) { CompactedBytes = SegmentBytes };
-        var compaction = new RemoteCompaction(Editor(_counted), _topic, resources, _clock, isResumable);
+        var compaction = new RemoteCompaction(Editor(_counted), _topic, resources, _clock);
         var step = await compaction.RunAsync(long.MaxValue, long.MaxValue);
         await EditAsync(step.ApplyAsync);
     }

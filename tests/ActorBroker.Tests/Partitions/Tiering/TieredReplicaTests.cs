@@ -1,8 +1,11 @@
+using ActorBroker.Cluster;
 using ActorBroker.Log;
+using ActorBroker.Log.Files;
 using ActorBroker.Partitions;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
 using ActorBroker.Tests.Support;
-using ActorBroker.Versions;
 using static ActorBroker.Partitions.OffsetQuery;
 using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
 
@@ -56,12 +59,12 @@ public sealed class TieredReplicaTests
     public async Task A_hole_between_the_tiers_is_an_error_and_not_a_new_log_start()
     {
         await using var trio = await StartAsync(1);
-        trio.ClusterVersion = ClusterFeature.ReplicaFacts.Version - 1;    // the journal has no copy of the root
         await trio.OffloadAsync("a");
         var (path, stale) = (trio.RootPath(1), trio.RootOf(1)!.Encode());
         await trio.OffloadAsync("b");
         await trio.KillAsync(1);
         await File.WriteAllBytesAsync(path, stale);
+        DropRootFromJournal(trio);
 
         await trio.RestartAsync(1);
 
@@ -182,14 +185,24 @@ public sealed class TieredReplicaTests
     public async Task A_manifest_pointer_without_an_intact_copy_takes_the_replica_offline()
     {
         await using var trio = await StartAsync(1);
-        trio.ClusterVersion = ClusterFeature.ReplicaFacts.Version - 1;    // the journal has no copy of the root
         await trio.OffloadAsync("a");
         var path = trio.RootPath(1);
         await trio.KillAsync(1);
         await File.WriteAllBytesAsync(path, (await File.ReadAllBytesAsync(path))[..10]);
+        DropRootFromJournal(trio);
 
         await trio.RestartAsync(1);
 
         Assert.Contains(TieredLog.FileName, $"{await trio[1].NextAsync<PartitionFenced>()}", StringComparison.Ordinal);
+    }
+
+    /// <summary>A migrated replica has no second copy of its root until it has run once.</summary>
+    private static void DropRootFromJournal(ReplicaTrio trio)
+    {
+        var storage = new NodeStorage(new DiskFiles(), Path.GetFullPath("../../..", trio.RootPath(1)), TimeProvider.System);
+        using var states = HardStates.Open(storage);
+        var last = states.Find(NodeStorage.PersistenceIdOf(ReplicaTrio.Name, trio.Topic.Id))[^1];
+        var term = (TermStarted)StateSerializer.Read(last.Manifest, last.Payload) with { Facts = null };
+        states.Write([last with { SequenceNr = last.SequenceNr + 1, Payload = StateSerializer.Write(term) }]);
     }
 }

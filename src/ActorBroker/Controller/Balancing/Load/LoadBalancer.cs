@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Balancing.Load;
@@ -116,11 +115,6 @@ internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPa
         if (nodes.Length < 2)
         {
             return "the cluster has only one node";
-        }
-
-        if (!Image.Supports(ClusterFeature.LoadBalancing))
-        {
-            return ClusterFeature.LoadBalancing.Refusal;
         }
 
         if (Array.FindAll(nodes, node => !Image.IsOnline(node)) is [_, ..] offline)

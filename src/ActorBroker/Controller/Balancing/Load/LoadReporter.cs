@@ -3,7 +3,6 @@ using ActorBroker.Controller.Replication;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Ranking;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Controller.Balancing.Load;
 
@@ -40,7 +39,7 @@ internal sealed class LoadReporter
 
         _history.Add(Counters.Take(), now - _sampledAt);
         _sampledAt = now;
-        if (_context.Node.Published.Current is { Nodes.Count: > 1 } image && image.Supports(ClusterFeature.LoadBalancing))
+        if (_context.Node.Published.Current is { Nodes.Count: > 1 } image)
         {
             _leader.Send(Report());
         }

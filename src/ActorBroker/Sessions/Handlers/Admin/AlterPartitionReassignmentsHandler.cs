@@ -89,8 +89,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
 
         protected override void ApplyTimeout(int subRequest) => RefuseAll(ErrorCode.RequestTimedOut, ControllerOperation.NoResponse);
 
-        /// <summary>KIP-860. During a reassignment, its target counts. This node checks it, because a metadata leader of an earlier release
-        /// would not.</summary>
+        /// <summary>KIP-860. During a reassignment, its target counts.</summary>
         private (ErrorCode Error, string Message)? CheckReplicationFactor(TopicPartition name, int wanted)
         {
             if (Request.Node.Metadata.Current.WithHidden.Partition(name) is not { } partition)

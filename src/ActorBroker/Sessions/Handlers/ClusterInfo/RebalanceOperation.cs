@@ -3,7 +3,6 @@ using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
@@ -19,10 +18,6 @@ internal sealed class RebalanceOperation(PendingRequest request, DescribeCluster
         if (action is not (DryRun or Start))
         {
             Refuse(ErrorCode.InvalidRequest, $"{action} is not a rebalance action");
-        }
-        else if (!Request.Node.Metadata.Current.Supports(ClusterFeature.LoadBalancing))
-        {
-            response.Rebalance = new() { Obstacle = ClusterFeature.LoadBalancing.Refusal };
         }
         else
         {

@@ -11,7 +11,6 @@ using ActorBroker.Partitions.Repair;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using ActorBroker.Undo;
-using ActorBroker.Versions;
 using Akka.Actor;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
@@ -109,17 +108,13 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         {
             _data.Entries = entries;
         }
-
-        // This is no error, because data is set aside before the finalization too.
-        response.ErrorMessage = Node.Metadata.Current.Supports(ClusterFeature.Trash) ? null : ClusterFeature.Trash.Refusal;
     }
 
     /// <summary>The topic may be visible already, if this is a retry.</summary>
     private void Undelete(DescribeClusterRequest.TrashCommand command)
     {
         var image = Node.Metadata.Current.WithHidden;
-        if (TrashNames.TopicIdOf(command.EntryId) is { } id && image.Topic(id)?.OwnName == command.Topic
-            && image.Supports(ClusterFeature.HiddenTopics))
+        if (TrashNames.TopicIdOf(command.EntryId) is { } id && image.Topic(id)?.OwnName == command.Topic)
         {
             var acceptsLoss = command.Action == TrashNames.UndeleteWithLoss;
             SendSubRequest(0, Node.Metadata.Controller, new UndeleteTopic(Request.SubRequestId(0), id, acceptsLoss));
@@ -157,19 +152,14 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         {
             SendSubRequest(0, Node.Metadata.Controller, new PurgeTopics(id, [entry.TopicId], "an operator has asked for it"));
         }
-        else if (Node.Metadata.Current.Supports(ClusterFeature.Trash))
-        {
-            SendSubRequest(0, Node.Metadata.Controller, new ChangeTrash(id, Purged: new([entry.TopicId])));
-        }
         else
         {
-            Refuse(ErrorCode.InvalidRequest, ClusterFeature.Trash.Refusal);
+            SendSubRequest(0, Node.Metadata.Controller, new ChangeTrash(id, Purged: new([entry.TopicId])));
         }
     }
 
     private void Describe(TrashEntryData listed)
     {
-        // The coordinators are read before the entry, because an offset moves from them to it.
         Node.Groups.Tell(new StartAllCoordinators(), ActorRefs.NoSender);
         _data.CoordinatorsTotal = Node.Metadata.Current.Topic(TopicNames.ConsumerOffsets)?.Partitions.Length ?? 0;
         GroupTable[] tables = [.. Enumerable.Range(0, _data.CoordinatorsTotal)

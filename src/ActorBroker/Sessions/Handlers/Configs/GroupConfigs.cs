@@ -6,7 +6,6 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Configs;
 
@@ -57,17 +56,6 @@ internal static class GroupConfigs
             .SetItems(changes.Where(change => ShareGroupSetting.Find(change.Name) is not null).Select(change =>
                 KeyValuePair.Create(change.Name, change.Operation == SettingOperation.Set ? change.Value : null)));
         command = command with { ShareChanges = share };
-        if (share.Values.Any(value => value is not null) && !node.Metadata.Current.Supports(ClusterFeature.ShareGroups))
-        {
-            return (ErrorCode.InvalidConfig, ClusterFeature.ShareGroups.Refusal);
-        }
-
-        if (values.GetValueOrDefault(GroupConfigured.AssignmentInterval) is not null
-            && !node.Metadata.Current.Supports(ClusterFeature.AssignmentInterval))
-        {
-            return (ErrorCode.InvalidConfig, ClusterFeature.AssignmentInterval.Refusal);
-        }
-
         if (group.Length is 0 or > IdLengthMax)
         {
             return (ErrorCode.InvalidRequest, group.Length == 0
@@ -80,10 +68,7 @@ internal static class GroupConfigs
             return (ErrorCode.InvalidConfig, problem);
         }
 
-        // Checked here as well as on the metadata leader, because an older leader could not read the command.
-        return node.Metadata.Current.Supports(ClusterFeature.GroupConfigs)
-            ? null
-            : (ErrorCode.NotController, ClusterFeature.GroupConfigs.Refusal);
+        return null;
     }
 
     private static string? ProblemOf(SettingChange change, GroupSettings settings)

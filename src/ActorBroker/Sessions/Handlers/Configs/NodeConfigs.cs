@@ -2,7 +2,6 @@ using System.Globalization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Configs;
 
@@ -53,7 +52,7 @@ internal static class NodeConfigs
     /// <summary>The settings of <paramref name="node"/>. For a node other than the local one, only those in the cluster metadata are
     /// known.</summary>
     public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
-        OfAnyNode(node, self.Listener).Concat(OfReplicas(self.Metadata.Current, node.Id))
+        OfAnyNode(node, self.Listener).Append(LostTopicsOf(self.Metadata.Current, node.Id))
             .Concat(node.Id == self.Node ? OfThisNode(self) : []).Concat(UpgradeConfigs.Of(self, node));
 
     /// <param name="listener">The listener that the client uses.</param>
@@ -97,7 +96,7 @@ internal static class NodeConfigs
         yield return StaticTextSetting(
             "audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "The audit log topic; empty if there is none.");
         yield return StaticTextSetting(
-            GroupAcls.IgnoredSetting, node.Security.Access.WhyGroupsAreIgnored() ?? "",
+            GroupAcls.IgnoredSetting, node.Security.Access.WhyGroupsAreIgnored ?? "",
             "Why the node ignores ACLs for the groups in a token; empty if it enforces them.");
         yield return StaticSetting("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean,
             "Creates unknown topics on first use.");
@@ -144,19 +143,15 @@ internal static class NodeConfigs
         NodeStatus.Offline => "offline",
     };
 
-    /// <summary>The setting that lists the topics that may have lost records because this node lost its log. It is omitted until all nodes
-    /// run version 1.2.0 or later. From that version on, a replica joins the ISR only when its leader has confirmed it, and the CLI uses
-    /// the presence of this setting to detect that behavior.</summary>
-    private static IEnumerable<NodeSetting> OfReplicas(ClusterImage image, NodeId node)
+    /// <summary>The setting that lists the topics that may have lost records because this node lost its log.</summary>
+    private static NodeSetting LostTopicsOf(ClusterImage image, NodeId node)
     {
         const int TopicsMax = 100;
         var topics = image.Topics.Values
             .Where(topic => topic.Partitions.Any(partition => partition.MayHaveLostRecords && partition.ReplicasWithLostLog.Contains(node)))
             .Select(topic => topic.Name).Order(StringComparer.Ordinal).Take(TopicsMax);
         var documentation = $"Up to {TopicsMax} topics that wait for the operator to accept the loss of this node's records.";
-        return image.Supports(ClusterFeature.IsrResets)
-            ? [StaticTextSetting("node.lost.topics", string.Join(',', topics), documentation)]
-            : [];
+        return StaticTextSetting("node.lost.topics", string.Join(',', topics), documentation);
     }
 
     private static NodeSetting StaticTextSetting(string name, string value, string documentation) =>

@@ -10,7 +10,6 @@ using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Undo;
-using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -114,7 +113,6 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         var (keys, partitioner) = (route.Settings.Keys, KeySettings.PartitionerIn(topic.Configs) ?? KeyNames.Murmur2Partitioner);
         var (error, reason) = command is not { Keys.Count: > 0 and <= KeyNames.ErasedPerRequestMax, ThroughVersion: > 0 }
                 ? (ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher")
-            : !image.Supports(ClusterFeature.Erasure) ? (ErrorCode.InvalidRequest, ClusterFeature.Erasure.Refusal)
             : TopicNames.IsInternal(name.Topic) ? (ErrorCode.InvalidTopicException, $"{name.Topic} is an internal topic")
             : route.Settings.Link.WhyReadOnly(name.Topic) is { } readOnly ? (ErrorCode.InvalidRequest, readOnly)
             : !KeySettings.IsIndexedIn(topic.Configs)
@@ -162,7 +160,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
             Result.Reason = "the node does not know the topic yet";
         }
         else if (batches.Count == 0 || receipts.BytesRead != check.Receipts.Length || topic.Name != name.Topic
-            || image.Partition(name) is not { } partition || !image.Supports(ClusterFeature.Erasure))
+            || image.Partition(name) is not { } partition)
         {
             Refuse(ErrorCode.InvalidRequest, $"this is no erasure of {name}");
         }
