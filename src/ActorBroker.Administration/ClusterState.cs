@@ -15,10 +15,6 @@ internal sealed record ClusterState(
     /// replicas of it.</summary>
     public ILookup<string, NodeId> LostTopics { get; init; } = Array.Empty<NodeId>().ToLookup(_ => "");
 
-    /// <summary>Whether all nodes run ActorBroker 1.2.0 or later, where a replica joins the ISR only when its leader has confirmed
-    /// it.</summary>
-    public bool HasConfirmedIsrs { get; init; }
-
     /// <summary>The release to which nodes can return, if the node that responded has an upgrade that is not finalized.</summary>
     public string? RollbackRelease { get; init; }
 
@@ -91,7 +87,6 @@ internal sealed record ClusterState(
                 ?? []];
         return new ClusterState(cluster, topics, moves, (draining ?? []).ToHashSet())
         {
-            HasConfirmedIsrs = lost.Length > 0,
             RollbackRelease = settings?.Values.SelectMany(node => node)
                 .FirstOrDefault(setting => setting is { Name: UpgradeNames.RollbackRelease, Value.Length: > 0 })?.Value,
             LostTopics = lost

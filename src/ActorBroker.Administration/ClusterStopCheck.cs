@@ -5,8 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Administration;
 
 /// <summary>The reasons why a node cannot be stopped now, according to all nodes.</summary>
-/// <param name="HasConfirmedIsrs">False while a node is older than 1.2.0, whose ISRs can include a replica that has just restarted.</param>
-internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers, bool HasConfirmedIsrs)
+internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers)
 {
     private const string MinInSync = "min.insync.replicas";
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
@@ -24,7 +23,7 @@ internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers, boo
 
         if (state.Cluster.Controller == NodeId.None)
         {
-            return new([StopCheck.NoMetadataLeader], state.HasConfirmedIsrs);
+            return new([StopCheck.NoMetadataLeader]);
         }
 
         NodeId[] online = [.. state.Cluster.Nodes.Where(each => !each.IsFenced).Select(each => each.Id)];
@@ -33,7 +32,7 @@ internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers, boo
         var quorum = await admin.DescribeQuorumAsync(NodeTimeout, ct).OrNullAsync();
         if (quorum is null)
         {
-            return new([StopCheck.NoMetadataLeader], state.HasConfirmedIsrs);
+            return new([StopCheck.NoMetadataLeader]);
         }
 
         QuorumMember[] voters = [.. quorum.Members.Where(member => member.IsVoter)];
@@ -47,7 +46,7 @@ internal sealed record ClusterStopCheck(IReadOnlyList<StopBlocker> Blockers, boo
             await RequireAllTopicsAsync(admin, node, state, ct);
         }
 
-        return new(blockers, state.HasConfirmedIsrs);
+        return new(blockers);
     }
 
     private static async Task<IEnumerable<ReplicaSet>> ReplicaSetsAsync(

@@ -249,8 +249,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ClockMoved>(_ => OnClockMoved());
         Receive<GroupChanged>(changed => _controller.Forward(changed));
         Receive<CheckTransaction>(_transactions.Forward);
-        Receive<ForwardedWrite>(
-            request => InternalGateway().Tell(request, request.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
+        Receive<ForwardedWrite>(request => InternalGateway().Tell(request, ActorRefs.Nobody));
         Receive<ForwardedWriteCompleted>(written => (written.Topic == CausalEvent.Topic ? _eventWriter : _audit)?.Tell(
             new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
         Receive<MajorityReachabilityChanged>(reach => _events?.AddOutage(reach.Lost));

@@ -32,9 +32,11 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
     /// <summary>The nodes of a cluster notice one event at different times, because they start one after the other.</summary>
     private const long EventGapMs = 15 * 60 * 1000;
 
-    /// <summary>The kinds that nodes up to release 1.4.0 report as notices.</summary>
-    public static readonly string[] NoticeKinds =
-        [TrashNames.PossibleLoss, TrashNames.SetAside, TrashNames.Rollback, TrashNames.UnknownObjects, TrashNames.UncheckedRecords];
+    public static readonly string[] Kinds =
+    [
+        TrashNames.LostTail, TrashNames.PossibleLoss, TrashNames.SetAside, TrashNames.Rollback, TrashNames.UnknownObjects,
+        TrashNames.UncheckedRecords,
+    ];
 
     /// <summary>It changes with the entries, so that an operator cannot accept a loss that came after the last look.</summary>
     public string Id
@@ -57,9 +59,6 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
 
     public OffsetRange[] Ranges => [.. Entries.Select(entry => entry.Range).OfType<OffsetRange>().Distinct()];
 
-    /// <summary>Whether a node up to release 1.4.0 has a part of it. Such a node can only purge.</summary>
-    public bool IsOfEarlierRelease => Entries.Any(entry => entry.Data.EntryId.Length == 0);
-
     public string Text
     {
         get
@@ -77,7 +76,7 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
     /// <summary>The alarms of the nodes that have responded, the oldest first.</summary>
     public static Alarm[] AllOf(IReadOnlyDictionary<NodeId, NodeMetrics> nodes) =>
     [
-        .. nodes.SelectMany(node => EntriesOf(node.Value), (node, data) => new AlarmEntry(node.Key, data))
+        .. nodes.SelectMany(node => node.Value.Alarms, (node, data) => new AlarmEntry(node.Key, data))
             .OrderBy(entry => (entry.Data.AtMs, entry.Node.Value))
 
             // Each finding of unchecked records has a remedy of its own.
@@ -92,11 +91,6 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
         .ToDictionary(partition => partition.Key, partition => partition.Min(range => range.From));
 
     private static bool IsInternal(string topic) => topic.StartsWith(InternalNames.Prefix, StringComparison.Ordinal);
-
-    private static IEnumerable<AlarmData> EntriesOf(NodeMetrics node) => node.Alarms.Count > 0
-        ? node.Alarms
-        : node.Notices.Where(notice => NoticeKinds.Contains(notice.Kind))
-            .Select(notice => new AlarmData { Kind = notice.Kind, Topic = notice.Subject, Text = notice.Text });
 
     private static IEnumerable<Alarm> SplitIntoEvents(string kind, IEnumerable<AlarmEntry> entries)
     {

@@ -16,13 +16,6 @@ internal static class AlarmAdmin
                 + "Read `actorbroker doctor --explain rollback`, and then run `actorbroker trash purge --kind rollback`");
         }
 
-        if (alarm.IsOfEarlierRelease)
-        {
-            throw new AdministrationException(
-                $"a node with this alarm runs release 1.4.0, which cannot accept it: upgrade {MessageFormat.Nodes(alarm.Nodes)}, or use "
-                + "`actorbroker trash list` and `trash purge`, which also destroys an entry's data");
-        }
-
         foreach (var entry in alarm.Entries)
         {
             // Whichever node leads the metadata reports unknown objects.

@@ -54,8 +54,6 @@ internal static class AlarmChecks
             TrashNames.UnknownObjects => "the objects stay in the store until `trash purge` destroys them",
             _ => "do that",
         };
-        return alarm.IsOfEarlierRelease
-            ? ($"{first}. On release 1.4.0, `trash purge ID` ends the alarm; the IDs are shown by", ["trash", "list"])
-            : ($"{first}. Then end the alarm, which destroys nothing", ["alarms", "accept", alarm.Id]);
+        return ($"{first}. Then end the alarm, which destroys nothing", ["alarms", "accept", alarm.Id]);
     }
 }

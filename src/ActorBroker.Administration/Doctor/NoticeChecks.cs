@@ -7,7 +7,7 @@ internal static class NoticeChecks
 {
     public static IEnumerable<Finding> Of(ClusterSample sample) =>
         from notice in sample.Metrics.Values.SelectMany(node => node.Notices).Distinct()
-        where !Alarm.NoticeKinds.Contains(notice.Kind)
+        where !Alarm.Kinds.Contains(notice.Kind)    // a node of 1.5.0 repeats its alarms as notices
         select notice.Kind == TrashNames.RestoreUnfinished
             ? new Finding(
                 notice.Kind, notice.Subject, $"topic {notice.Subject} is only partly restored, and read-only",

@@ -95,7 +95,7 @@ internal sealed class LineageReader(BrokerAdmin admin, Func<Task<BrokerClient>> 
         try
         {
             var clients = await admin.DescribeClientsAsync(node.Id, Timeout, ct)!.IfSupportedAsync<ClientsData>();
-            if (clients is null) Warn($"Node {node.Id} does not report its clients, which needs ActorBroker 1.3.0 or later: {Missing}.");
+            if (clients is null) Warn($"Node {node.Id} does not report its clients: {Missing}.");
             var metrics = clients is { HasAllNames: false } ? null : await admin.DescribeMetricsAsync(node.Id, Timeout, ct).OrNullAsync();
             return new(node.Id, IsOnline: true, IsResponsive: true, clients, metrics);
         }

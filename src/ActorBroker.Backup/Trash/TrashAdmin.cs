@@ -18,7 +18,7 @@ internal sealed record TrashItem(TrashEntryData Entry, NodeId Node)
 
 /// <param name="Items">The newest first.</param>
 /// <param name="Absent">The nodes that did not respond, and whose own entries are therefore missing.</param>
-/// <param name="Obstacle">Why deletions do not go to the trash yet; null if they do.</param>
+/// <param name="Obstacle">Why the cluster has no trash; null if it has one.</param>
 internal sealed record TrashList(TrashItem[] Items, NodeId[] Absent, string? Obstacle);
 
 /// <summary>The trash for <see cref="BrokerAdmin"/>.</summary>
@@ -34,9 +34,7 @@ internal static class TrashAdmin
             // A node whose metadata lags may not know yet that a topic with a shortened retention is deleted.
             [.. items.OrderByDescending(item => (item.Entry.AtMs, item.Entry.ExpiresAtMs)).DistinctBy(item => item.Entry.EntryId)],
             [.. responses.Where(each => each.Response is null).Select(each => each.Node)],
-            responses.Any(each => each.Response?.Trash is not null)
-                ? responses.Max(each => each.Response?.ErrorMessage)
-                : "no node that responds has a trash: it needs ActorBroker 1.4.0 or later");
+            responses.Any(each => each.Response?.Trash is not null) ? null : "no node that responds has a trash");
     }
 
     /// <summary>Destroys an entry's data for good. Requires Delete on its topic, or Alter on the cluster if it has none.</summary>

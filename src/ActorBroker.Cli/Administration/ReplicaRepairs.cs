@@ -67,7 +67,7 @@ internal static class ReplicaRepairs
                 ? each.DamagedRanges.Select(range => new RepairResult(
                     name, node, range.FirstOffset, range.LastOffset, range.Result, range.Detail))
                 : [new RepairResult(
-                    name, node, -1, -1, RepairResult.Unknown, response.IsRepair ? DescribeError(error) : "the node needs 1.3.0")];
+                    name, node, -1, -1, RepairResult.Unknown, response.IsRepair ? DescribeError(error) : "it is no ActorBroker node")];
         })];
     }
 

@@ -9,8 +9,6 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>alarms</c></summary>
 internal static class AlarmsCommand
 {
-    private static readonly string[] Kinds = [TrashNames.LostTail, .. Alarm.NoticeKinds];
-
     public static Command Create(CliIo io) => new("alarms", "List and end the alarms that last until an operator has seen them.")
     {
         List(io),
@@ -80,11 +78,11 @@ internal static class AlarmsCommand
             throw new CliException($"the nodes that respond have {what}: start {MessageFormat.Nodes(absent)} to see the rest");
         }
 
-        if (found.Length > 0 || name is null || Kinds.Contains(name)) return found;
+        if (found.Length > 0 || name is null || Alarm.Kinds.Contains(name)) return found;
 
-        throw new CliException(Kinds.Any(kind => name.StartsWith($"{kind}-", StringComparison.Ordinal))
+        throw new CliException(Alarm.Kinds.Any(kind => name.StartsWith($"{kind}-", StringComparison.Ordinal))
             ? $"there is no alarm {name}: it has ended, or has got further findings and a new ID. See `{CommandLine.Name} alarms list`"
-            : $"'{name}' is neither an ID from `{CommandLine.Name} alarms list` nor one of the kinds {string.Join(", ", Kinds)}");
+            : $"'{name}' is neither an ID from `{CommandLine.Name} alarms list` nor one of the kinds {string.Join(", ", Alarm.Kinds)}");
     }
 
     private static Alarm[] Narrow(Alarm[] alarms, string topic)

@@ -40,7 +40,7 @@ internal sealed record NodeMetrics(
     /// <summary>How many of <see cref="DamageRepaired"/> a full scrub has followed without finding more.</summary>
     internal long RepairedBeforeCleanScrub { get; init; }
 
-    /// <summary>The alarms that last until an operator ends them. Nodes up to release 1.4.0 report them only as notices.</summary>
+    /// <summary>The alarms that last until an operator ends them.</summary>
     internal IReadOnlyList<Kafka.Messages.DescribeClusterResponse.AlarmData> Alarms { get; init; } = [];
 }
 
@@ -82,7 +82,7 @@ internal readonly record struct ReplicaMetrics(
     /// <summary>Whether a transaction holds back <c>read_committed</c> consumers. False for a passivated or linked replica.</summary>
     public bool HasOpenTransaction { get; init; }
 
-    /// <summary>The log start offset; null if it is unknown, as it is up to release 1.4.0.</summary>
+    /// <summary>The log start offset; null if it is unknown.</summary>
     internal long? LogStart { get; init; }
 
     /// <summary>The offsets from the first damaged range to the end of the last one. The end is −1 if it is unknown.</summary>

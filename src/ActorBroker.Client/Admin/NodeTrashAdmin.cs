@@ -7,7 +7,7 @@ namespace ActorBroker.Client;
 /// <summary>Requests to one node's trash, which also stores its alarms.</summary>
 internal static class NodeTrashAdmin
 {
-    /// <summary>A node's entries with their sizes. Nodes of release 1.4.0 report no sizes.</summary>
+    /// <summary>A node's entries with their sizes.</summary>
     /// <param name="topic">Empty for all. For a topic that the client may read, the response also has the node's room for a copy.</param>
     public static Task<DescribeClusterResponse.TrashData?> MeasureTrashAsync(
         this BrokerAdmin admin, NodeId node, string topic, TimeSpan? timeout, CancellationToken ct) => SendAsync(

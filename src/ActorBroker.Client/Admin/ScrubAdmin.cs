@@ -25,20 +25,9 @@ internal static class ScrubAdmin
         RequestAsync(admin, node, new() { Action = Start, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
 
     /// <summary>Like <see cref="StartScrubAsync"/>, and the scrub also decodes all records.</summary>
-    public static async Task<ScrubProgress?> StartDecodingScrubAsync(
-        this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct)
-    {
-        try
-        {
-            return await RequestAsync(
-                admin, node, new() { Action = StartDecoding, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct)
-                .ConfigureAwait(false);
-        }
-        catch (BrokerException refused) when (refused.Message.Contains("is not a scrub action", StringComparison.Ordinal))
-        {
-            return null;    // the response of version 1.3.0
-        }
-    }
+    public static Task<ScrubProgress?> StartDecodingScrubAsync(
+        this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct) =>
+        RequestAsync(admin, node, new() { Action = StartDecoding, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
 
     public static Task<ScrubProgress?> DescribeScrubAsync(this BrokerAdmin admin, NodeId node, Guid id, CancellationToken ct) =>
         RequestAsync(admin, node, new() { Action = Describe, ScrubId = id }, ct);

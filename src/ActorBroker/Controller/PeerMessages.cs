@@ -15,8 +15,7 @@ internal sealed record RaftEnvelope(Guid ClusterId, RaftMessage Message) : IHasB
 }
 
 /// <summary>Command to the metadata leader, from any node. Answered by <see cref="CommandResponded"/>.</summary>
-/// <param name="Origin">Identifies the sender's process, and with <paramref name="CorrelationId"/> the command. Empty up to release
-/// 1.0.0.</param>
+/// <param name="Origin">Identifies the sender's process, and with <paramref name="CorrelationId"/> the command.</param>
 /// <param name="RetrySince">An earlier attempt may be in the metadata log from this offset on. Null for the first attempt.</param>
 internal sealed record ForwardedCommand(
     [property: JsonPropertyName("Call")] long CorrelationId,
@@ -33,7 +32,7 @@ internal sealed record CommandResponded(
     [property: JsonPropertyName("Reply")] IReply Reply) : IPeerMessage;
 
 /// <summary>Event: this node leads these partitions. Repeated until the image says so.</summary>
-/// <param name="Process">The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</param>
+/// <param name="Process">The sender's <see cref="ProcessId"/>.</param>
 internal sealed record ReportLeaders(
     [property: JsonPropertyName("Leaders")] LeadersElected Leaders,
     [property: JsonPropertyName("Process")] int Process = 0) : IPeerMessage;

@@ -89,9 +89,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     protected override void PostStop() => _router.Abandon();
 
     /// <summary>Only a leader that this node can observe, because a reply waits until the node's image shows its effect.</summary>
-    private LeaderLink? FindLeader() => MetadataLeader is not null && CanObserve && _links.Find(_node.Published.Leader.Value) is { } link
-        ? new LeaderLink(link.Actor, link.DeduplicatesCommands)
-        : null;
+    private IActorRef? FindLeader() => MetadataLeader is not null && CanObserve ? _links.Find(_node.Published.Leader.Value)?.Actor : null;
 
     private void OnRaft(RaftEnvelope envelope)
     {

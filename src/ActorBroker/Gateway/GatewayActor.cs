@@ -60,7 +60,7 @@ internal sealed class GatewayActor : ReceiveActor, IWithTimers
             Receive<ForwardedWrite>(write => Accept(
                 new Produce(write.Topic, null, write.Value, write.Correlation) { Partition = write.Partition },
                 isForwarded: true,
-                write.Correlation == 0 ? null : new NodeId(write.From)));
+                new NodeId(write.From)));
         }
         else
         {

@@ -38,7 +38,7 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>Records a node's metadata version.</summary>
     public void SetVersion(NodeId node, int events) => Versions = Versions.SetItem(node, events);
 
-    /// <summary>The metadata version of the process that now runs as this node: 0 before version 11, and null if none is reachable.
+    /// <summary>The metadata version of the process that now runs as this node; null if none is reachable.
     /// Unlike <see cref="Versions"/>, it is never that of an earlier process.</summary>
     public int? RunningVersionOf(NodeImage node) =>
         _members.Where(member => member.IsLive && member.Is(node)).Min(member => (int?)member.EventsVersion);

@@ -10,7 +10,7 @@ namespace ActorBroker.Membership;
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">The incarnation of the metadata replica in that folder. It increases when the node restarts with an empty
 /// disk, which makes the node a new replica.</param>
-/// <param name="EventsVersion">The node's metadata version; 0 before version 9.</param>
+/// <param name="EventsVersion">The node's metadata version.</param>
 /// <param name="IsRunning">True if the sender is already registered, and only checks that no other process has taken over its node ID. Such
 /// a request is answered only if the check fails.</param>
 internal sealed record RegisterNode(
@@ -26,7 +26,7 @@ internal sealed record RegisterNode(
     [property: JsonPropertyName("EventsVersion")] int EventsVersion = 0,
     [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage
 {
-    /// <summary>The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</summary>
+    /// <summary>The sender's <see cref="ProcessId"/>.</summary>
     [JsonPropertyName("Process")]
     public int Process { get; init; }
 
@@ -35,7 +35,7 @@ internal sealed record RegisterNode(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLostState { get; init; }
 
-    /// <summary>The sender's values of the <see cref="AgreedSettings"/>; null up to release 1.3.0.</summary>
+    /// <summary>The sender's values of the <see cref="AgreedSettings"/>.</summary>
     [JsonPropertyName("Settings")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Settings { get; init; }
@@ -54,26 +54,26 @@ internal sealed record RegisterNode(
 /// <summary>Reply of the metadata leader: the node is registered.</summary>
 /// <param name="Membership">The metadata log's Raft membership, for a node that starts to replicate it.</param>
 /// <param name="Version">The image version that the node must reach before it serves clients.</param>
-/// <param name="FolderId">Copied from the request; null from a node of 1.0.0.</param>
+/// <param name="FolderId">Copied from the request.</param>
 internal sealed record NodeAccepted(
     [property: JsonPropertyName("ClusterId")] Guid ClusterId,
     [property: JsonPropertyName("Incarnation")] int Incarnation,
     [property: JsonPropertyName("Membership")] StoredMembership Membership,
     [property: JsonPropertyName("Version")] long Version,
-    [property: JsonPropertyName("FolderId")] Guid? FolderId = null) : IPeerMessage
+    [property: JsonPropertyName("FolderId")] Guid FolderId = default) : IPeerMessage
 {
-    /// <summary>The process whose <see cref="RegisterNode.HasLostState"/> was honored; otherwise 0, as up to release 1.2.0.</summary>
+    /// <summary>The process whose <see cref="RegisterNode.HasLostState"/> was honored; otherwise 0.</summary>
     [JsonPropertyName("RenewedFor")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int LostStateProcess { get; init; }
 }
 
 /// <summary>Reply: the node cannot join this cluster, and stops.</summary>
-/// <param name="FolderId">Copied from the request; null before release 1.2.0.</param>
+/// <param name="FolderId">Copied from the request.</param>
 /// <param name="IsRunning">Copied from the request.</param>
 internal sealed record NodeRejected(
     [property: JsonPropertyName("Reason")] string Reason,
-    [property: JsonPropertyName("FolderId")] Guid? FolderId = null,
+    [property: JsonPropertyName("FolderId")] Guid FolderId = default,
     [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage
 {
     /// <summary>If set, the node does not stop. It gives up the metadata replica of this incarnation, which a later one has replaced, and
@@ -87,7 +87,7 @@ internal sealed record NodeRejected(
 /// <param name="HasMetadata">Whether it belongs to a bootstrapped cluster.</param>
 internal sealed record RegistrationRedirected([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage
 {
-    /// <summary>The responder is in an Akka cluster that does not list the sender. Never set up to release 1.3.0.</summary>
+    /// <summary>The responder is in an Akka cluster that does not list the sender.</summary>
     [JsonPropertyName("IsNotMember")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNotMember { get; init; }

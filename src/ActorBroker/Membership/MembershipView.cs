@@ -14,13 +14,13 @@ internal sealed record MembershipView(ImmutableArray<ClusterMember> Members, boo
 /// <summary>A process that has joined.</summary>
 /// <param name="Node">The node ID that it claims. Several members may claim the same after a restart or in a conflict.</param>
 /// <param name="IsReachable">False if Akka marks it unreachable and this node's failure detector does not disagree.</param>
-/// <param name="Folder">The ID of its data directory; empty before release 1.2.0.</param>
+/// <param name="Folder">The ID of its data directory.</param>
 internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus Status, bool IsReachable, Guid Folder = default)
 {
     /// <summary>The address in the image's format.</summary>
     public string Text { get; } = Address.ToString();
 
-    /// <summary>Its metadata version; 0 before version 11.</summary>
+    /// <summary>The highest metadata version that it reads; 0 if it announces none.</summary>
     public int EventsVersion { get; init; }
 
     public bool IsUp => Status is MemberStatus.Up or MemberStatus.WeaklyUp;
@@ -34,5 +34,5 @@ internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus 
     public bool HasDataOf(NodeImage node) => Node == node.Id && Folder == node.FolderId;
 
     /// <summary>Whether it is the process that has registered as this node. An address alone says nothing: addresses are reused.</summary>
-    public bool Is(NodeImage node) => Node == node.Id && Text == node.AkkaAddress && (Folder == node.FolderId || Folder == Guid.Empty);
+    public bool Is(NodeImage node) => HasDataOf(node) && Text == node.AkkaAddress;
 }

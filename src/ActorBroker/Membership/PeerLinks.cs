@@ -31,10 +31,7 @@ internal sealed class PeerLinks(ActorSystem system, IActorRef controller, IActor
         _remote.KeepOnly(peers.OtherMembers);
         foreach (var (node, link) in _links)
         {
-            if (link.EventsVersion is { } version)
-            {
-                peers.SetVersion(new NodeId(node), version);
-            }
+            peers.SetVersion(new NodeId(node), link.EventsVersion);
         }
     }
 

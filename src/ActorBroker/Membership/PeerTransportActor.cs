@@ -5,7 +5,6 @@ using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
@@ -258,8 +257,7 @@ internal sealed class PeerTransportActor : ReceiveActor, IWithTimers
             {
                 // A node whose Akka port is out of reach sends no ticket.
                 var ticket = _tickets.GetValueOrDefault(node);
-                var version = member.EventsVersion > 0 ? member.EventsVersion : ticket?.EventsVersion;
-                links[node] = new PeerLink(LinkTo(node), member.Address, version, ticket?.DeduplicatesCommands ?? version is not null)
+                links[node] = new PeerLink(LinkTo(node), member.Address, member.EventsVersion)
                 {
                     IsAkkaPortBroken = _monitor.BrokenLinks.Any(link => link.Node == node && link.IsAkkaPort),
                 };
@@ -296,14 +294,12 @@ internal sealed class PeerTransportActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _remote.At(address).Tell(new PeerTicket(
-            Identity.Node, Identity.Endpoints, Identity.Key.TicketFor(node), BrokerRelease.Current.Version, DeduplicatesCommands: true,
-            For: node));
+        _remote.At(address).Tell(new PeerTicket(Identity.Node, Identity.Endpoints, Identity.Key.TicketFor(node), For: node));
     }
 
     private void OnTicket(PeerTicket ticket)
     {
-        if (KnowsRegisteredNodes && !ticket.Endpoints.IsDefaultOrEmpty && (ticket.For ?? Identity.Node) == Identity.Node
+        if (KnowsRegisteredNodes && !ticket.Endpoints.IsDefaultOrEmpty && ticket.For == Identity.Node
             && MemberOf(ticket.Node) is { } issuer && Sender.Path.Address.Equals(issuer.Address))
         {
             _ticketIssuers[ticket.Node] = (issuer.Address, issuer.Folder);

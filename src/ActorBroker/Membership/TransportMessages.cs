@@ -23,10 +23,8 @@ internal sealed record PeersChanged(MembershipView Members, ImmutableDictionary<
 
 /// <param name="Actor">A <see cref="PeerLinkActor"/>.</param>
 /// <param name="Address">The Akka address of the node at the other end.</param>
-/// <param name="EventsVersion">The node's metadata version; see <see cref="PeerTicket.EventsVersion"/>. Null until it is known from the
-/// node's Akka role or from its ticket, the credential for connecting to it.</param>
-/// <param name="DeduplicatesCommands">See <see cref="PeerTicket.DeduplicatesCommands"/>.</param>
-internal sealed record PeerLink(IActorRef Actor, Address Address, int? EventsVersion, bool DeduplicatesCommands)
+/// <param name="EventsVersion">See <see cref="ClusterMember.EventsVersion"/>.</param>
+internal sealed record PeerLink(IActorRef Actor, Address Address, int EventsVersion)
 {
     /// <summary>The node runs, but Akka.Remote does not reach it.</summary>
     public bool IsAkkaPortBroken { get; init; }

@@ -88,7 +88,7 @@ internal sealed class PeerChannel
     /// <summary>Messages are queued, and the connection is neither open nor opening.</summary>
     public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
 
-    /// <summary>This node's disk space, whose pressure each heartbeat reports. Older nodes ignore that field.</summary>
+    /// <summary>This node's disk space, whose pressure each heartbeat reports.</summary>
     public DiskSpace? Space { get; init; }
 
     private bool IsEmpty => _rpcs.IsEmpty && _envelopes.IsEmpty && _heartbeat is null;

@@ -9,16 +9,17 @@ internal sealed record PeerTicketRequest([property: JsonPropertyName("Node")] in
 
 /// <summary>Reply: the sender's addresses, and the ticket that authenticates a link to it.</summary>
 /// <param name="Endpoints">To be tried in this order.</param>
-/// <param name="EventsVersion">The node's metadata version.</param>
-/// <param name="DeduplicatesCommands">As metadata leader it recognises commands that other leaders have executed.</param>
-/// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
+/// <param name="For">The node that may use it; another may have taken over its address.</param>
 internal sealed record PeerTicket(
     [property: JsonPropertyName("Node")] int Node,
     [property: JsonPropertyName("Places")] ImmutableArray<PeerEndpoint> Endpoints,
     [property: JsonPropertyName("Ticket")] byte[] Ticket,
-    [property: JsonPropertyName("Events")] int EventsVersion = 0,
-    [property: JsonPropertyName("KeepsReceipts")] bool DeduplicatesCommands = false,
-    [property: JsonPropertyName("For")] int? For = null) : IPeerMessage;
+    [property: JsonPropertyName("For")] int For = 0) : IPeerMessage
+{
+    /// <summary>Without it, a node of 1.5.0 would not repeat a command when this node becomes the metadata leader.</summary>
+    [JsonPropertyName("KeepsReceipts")]
+    public bool KeepsReceipts { get; } = true;
+}
 
 /// <summary>Event to a <see cref="PeerLinkActor"/>: its node is now another process than the one that issued its ticket.</summary>
 internal sealed record TicketRevoked;

@@ -200,8 +200,13 @@ public sealed class DoctorTests
         Assert.Equal("kafka-link-broken: doctor", Check(healthy.With(Metrics(free: 500) with { BrokenLinks = links[1..] })));
         var expired = Metrics(free: 500) with { Notices = [("certificate-expired", "1", "node 1's certificate expired")] };
         Assert.Equal("certificate-expired: doctor", Text(NoticeChecks.Of(healthy.With(expired))));
-        var lossy = Metrics(free: 500) with { Notices = [("possible-loss", "t", "t-0 may have lost records")] };
-        Assert.Equal("possible-loss: trash list", Text(AlarmChecks.Of(healthy.With(lossy))));
+        var lossy = Metrics(free: 500) with
+        {
+            Alarms = [new() { Kind = "possible-loss", Topic = "t", EntryId = "1", Text = "t-0 may have lost records" }],
+            Notices = [("possible-loss", "t", "t-0 may have lost records")],    // as a node of 1.5.0 repeats it
+        };
+        Assert.StartsWith("possible-loss: alarms accept", Text(AlarmChecks.Of(healthy.With(lossy))), StringComparison.Ordinal);
+        Assert.Empty(NoticeChecks.Of(healthy.With(lossy)));
         ReplicaMetrics late = new() { UploadLag = TimeSpan.FromMinutes(6) };
         Assert.Equal("upload-lag: top", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
         ReplicaMetrics lost = new() { LostObject = "the object does not exist" };

@@ -11,11 +11,11 @@ public sealed class CommandRouterTests
     private readonly RecordingActorRef _leader = new();
     private readonly RecordingActorRef _client = new();
     private readonly CommandRouter _router;
-    private LeaderLink? _link;
+    private Akka.Actor.IActorRef? _link;
 
     public CommandRouterTests()
     {
-        _link = new LeaderLink(_leader, DeduplicatesCommands: true);
+        _link = _leader;
         _router = new CommandRouter(Guid.Empty, Akka.Actor.ActorRefs.Nobody, () => _link, (client, reply) =>
         {
             Assert.Same(_client, client);
@@ -90,7 +90,7 @@ public sealed class CommandRouterTests
         Assert.Equal(new RequestId(1, 0), Assert.Single(_delivered).Id);
 
         _router.Send(Command(3), _client, Start + TimeSpan.FromSeconds(6));
-        ChangeLeader(new LeaderLink(_leader, true));
+        ChangeLeader(_leader);
 
         Assert.Equal([2, 3], _leader.Take().Cast<ForwardedCommand>().Select(sent => sent.Command.Id.Call));
         Assert.Single(_delivered);
@@ -105,27 +105,13 @@ public sealed class CommandRouterTests
         ChangeLeader(null);
         _router.OnImagePublished(8);
         _router.OnTick(Start + TimeSpan.FromSeconds(59));
-        ChangeLeader(new LeaderLink(_leader, true));
+        ChangeLeader(_leader);
 
         Assert.Equal(first with { RetrySince = 5 }, _leader.One<ForwardedCommand>());
         Assert.Empty(_delivered);
         _router.OnTick(Start + TimeSpan.FromSeconds(61));
         var refused = Assert.IsType<ControllerRefused>(Assert.Single(_delivered));
         Assert.Equal((ControllerError.TimedOut, "Busy. An earlier attempt may still take effect."), (refused.Error, refused.Message));
-    }
-
-    [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void Command_is_not_retried_if_either_leader_does_not_deduplicate_commands(bool first, bool second)
-    {
-        ChangeLeader(new LeaderLink(_leader, first));
-        Send(1, TimeSpan.FromSeconds(60));
-
-        ChangeLeader(new LeaderLink(_leader, second));
-
-        Assert.Empty(_leader.Take());
-        Assert.Equal(ControllerError.NotAvailable, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Error);
     }
 
     [Fact]
@@ -164,7 +150,7 @@ public sealed class CommandRouterTests
         Assert.Equal(10_000, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Id.Call);
     }
 
-    private void ChangeLeader(LeaderLink? link)
+    private void ChangeLeader(Akka.Actor.IActorRef? link)
     {
         _link = link;
         _router.LeaderChanged(Start);

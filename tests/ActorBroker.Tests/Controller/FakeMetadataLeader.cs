@@ -173,5 +173,5 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     /// <summary>A full member of the cluster.</summary>
     public static ClusterMember MemberAt(int node, string address) =>
-        new(Address.Parse(address), new NodeId(node), MemberStatus.Up, IsReachable: true);
+        new(Address.Parse(address), new NodeId(node), MemberStatus.Up, IsReachable: true, FolderOf(node));
 }

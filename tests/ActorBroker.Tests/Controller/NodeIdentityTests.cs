@@ -211,7 +211,7 @@ public sealed class NodeIdentityTests
 
         Assert.Equal(
             [(FolderOf(2), true), (FolderOf(3), true)],
-            _client.Take().Cast<NodeRejected>().Select(each => (each.FolderId!.Value, each.IsRunning)));
+            _client.Take().Cast<NodeRejected>().Select(each => (each.FolderId, each.IsRunning)));
         Assert.Empty(_leader.Proposed);
     }
 
@@ -241,7 +241,7 @@ public sealed class NodeIdentityTests
 
     private NodeImage Node(int node) => _leader.Committed.Nodes[new NodeId(node)];
 
-    private static ClusterMember Member(int node, int? at = null) => MemberAt(node, AddressOf(at ?? node)) with { Folder = FolderOf(node) };
+    private static ClusterMember Member(int node, int? at = null) => MemberAt(node, AddressOf(at ?? node));
 
     private void SendWarningsToClient()
     {

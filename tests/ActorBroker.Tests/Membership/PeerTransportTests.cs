@@ -83,26 +83,25 @@ public sealed class PeerTransportTests : TestKit
         _transport.Tell(new PeerTicketRequest(9), TestActor);
         _transport.Tell(new PeerTicketRequest(Peer), TestActor);
         _transport.Tell(new TicketNeeded(Peer));
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1]), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], For: LinkedNodes.Sender), _peer);
         _transport.Tell(new Identify(0), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.ActorSelection("/user/broker/controller").Tell("nothing was sent before this");
         _peer.ExpectMsg<string>();
 
-        Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
+        Attach(ClusterImage.Empty);
 
         Assert.Equal(new PeerKey(new byte[PeerKey.Bytes]).TicketFor(Peer), _peer.ExpectMsg<PeerTicket>().Ticket);
         Assert.False(_peer.HasMessages || HasMessages);
     }
 
     [Fact]
-    public void A_restarted_controller_gets_the_links_and_versions_of_its_predecessor()
+    public void A_restarted_controller_gets_the_links_of_its_predecessor()
     {
         Attach(ClusterImage.Empty);
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], EventsVersion: 7, DeduplicatesCommands: true), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], For: LinkedNodes.Sender), _peer);
         var link = _controller.ExpectMsg<PeersChanged>().Links[Peer];
 
-        Assert.True(link is { EventsVersion: 7, DeduplicatesCommands: true });
         Assert.Equal(link, Attach(ClusterImage.Empty).Links[Peer]);
     }
 
@@ -111,16 +110,17 @@ public sealed class PeerTransportTests : TestKit
     {
         Attach(ClusterImage.Empty);
 
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], EventsVersion: 7, For: 9), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], For: 9), _peer);
 
-        Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
+        Attach(ClusterImage.Empty).Links[Peer].Actor.Tell(new LeaveProgress(1, true));
+        _peer.ExpectMsg(new PeerTicketRequest(LinkedNodes.Sender));
     }
 
     [Fact]
     public void A_link_needs_a_new_ticket_when_another_process_has_become_its_node()
     {
         Attach(ClusterImage.Empty);
-        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1]), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], For: LinkedNodes.Sender), _peer);
         var link = _controller.ExpectMsg<PeersChanged>().Links[Peer].Actor;
 
         var replacement = new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true, Guid.NewGuid());

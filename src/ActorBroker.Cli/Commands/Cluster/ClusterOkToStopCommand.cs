@@ -12,10 +12,6 @@ internal static class ClusterOkToStopCommand
 {
     private const int RowsMax = 20;
 
-    /// <summary>A leader that runs ActorBroker older than 1.2.0 takes this long to shrink the ISR when a restarted replica lags. With such
-    /// a node in the cluster, the check must pass for this long.</summary>
-    private static readonly TimeSpan LegacyIsrShrinkDelay = TimeSpan.FromSeconds(8);
-
     public static Command Create(CliIo io)
     {
         var node = new Argument<int>("NODE") { Description = "Node ID." };
@@ -36,24 +32,18 @@ internal static class ClusterOkToStopCommand
     {
         var (clock, progress) = (context.Io.Clock, new Progress(context.Io));
         var backoff = new Backoff(clock, Timeout.InfiniteTimeSpan);
-        long? clearSince = null;
         while (true)
         {
             var survey = await ClusterStopCheck.TakeAsync(context.Admin, node, context.Cancellation);
             // A blocker is "by design" if its subject has too few replicas to tolerate the loss of any, so that waiting does not help.
             StopBlocker[] blockers = [.. survey.Blockers.Where(blocker => !(allowsDowntime && blocker.IsByDesign))];
-            clearSince = blockers.Length > 0 ? null : clearSince ?? clock.GetTimestamp();
-            var isFinal = clearSince is { } since
-                ? survey.HasConfirmedIsrs || clock.GetElapsedTime(since) >= LegacyIsrShrinkDelay
-                : !waits || blockers.Any(blocker => blocker.IsByDesign);
-            if (isFinal)
+            if (blockers.Length == 0 || !waits || blockers.Any(blocker => blocker.IsByDesign))
             {
                 return blockers;
             }
 
-            progress.Report(blockers is [var first, ..]
-                ? $"waiting for {first.Subject}{(blockers.Length > 1 ? $" and {blockers.Length - 1} more" : "")}: {first.Reason}"
-                : $"a node is older than 1.2.0: checking that the ISRs hold for {LegacyIsrShrinkDelay.TotalSeconds} s");
+            var more = blockers.Length > 1 ? $" and {blockers.Length - 1} more" : "";
+            progress.Report($"waiting for {blockers[0].Subject}{more}: {blockers[0].Reason}");
             await backoff.WaitAsync(context.Cancellation);
         }
     }

@@ -17,7 +17,7 @@ internal static class ClusterRebalanceCommand
         return new Command("rebalance", Description) { dryRun }.WithAction(io, async context =>
         {
             var plan = await context.Admin.RebalanceAsync(context.Get(dryRun), context.Cancellation)
-                ?? throw new CliException("cannot rebalance: balancing by load needs ActorBroker 1.3.0 or later on every node");
+                ?? throw new CliException("cannot rebalance: only ActorBroker balances by load");
             if (plan.Obstacle is { } obstacle)
             {
                 throw new CliException($"cannot rebalance: {obstacle}");

@@ -172,8 +172,7 @@ internal static class ClusterScrubCommand
                 var started = Decodes
                     ? await Context.Admin.StartDecodingScrubAsync(node, Id, Topic, BytesPerSecond, Context.Cancellation)
                     : await Context.Admin.StartScrubAsync(node, Id, Topic, BytesPerSecond, Context.Cancellation);
-                var tooOld = Decodes ? "--decode needs ActorBroker 1.4.0 or later" : "scrubbing needs ActorBroker 1.3.0 or later";
-                return new(node, started, started is null ? tooOld : null);
+                return new(node, started, started is null ? "it is no ActorBroker node" : null);
             }
             catch (BrokerException cause) when (cause is BrokerTimeoutException or BrokerUnavailableException)
             {

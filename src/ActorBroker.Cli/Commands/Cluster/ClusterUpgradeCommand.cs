@@ -18,7 +18,7 @@ internal static class ClusterUpgradeCommand
 
     private static async Task<UpgradeStatus> ReadAsync(CommandContext context) =>
         await UpgradeStatus.ReadAsync(context.Admin, context.Cancellation)
-        ?? throw new CliException("no upgrade is under way: no node that responds runs ActorBroker 1.4.0 or later");
+        ?? throw new CliException("no node that responds runs this release or the one before it: use the tool of their release");
 
     private static async Task FinalizeAsync(CommandContext context)
     {
@@ -57,7 +57,11 @@ internal static class ClusterUpgradeCommand
         var behind = status.Nodes.Where(node => node.Version != status.Newest.Version).Select(node => node.Id).ToArray();
         var first = behind.Length > 0 ? $"start {MessageFormat.Nodes(behind)} with {status.Newest.Release}, " : "";
         context.Output.WriteLine($"not finalized: any node can return to {previous}");
-        context.Output.WriteLine($"waiting: {string.Join(UpgradeNames.ListSeparator, status.WaitingFeatures)}");
+        if (status.WaitingFeatures.Length > 0)
+        {
+            context.Output.WriteLine($"waiting: {string.Join(UpgradeNames.ListSeparator, status.WaitingFeatures)}");
+        }
+
         context.Output.WriteLine($"next: {first}verify your applications, then run `{UpgradeNames.FinalizeCommand}`");
         if (status.Nodes.Where(node => node.AutoFinalizes).Select(node => node.Id).ToArray() is [_, ..] automatic)
         {

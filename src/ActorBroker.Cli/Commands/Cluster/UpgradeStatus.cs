@@ -15,39 +15,32 @@ internal sealed record NodeRelease(NodeId Id, string? Release, int? Version, str
 /// <param name="RollbackRelease">Null once the upgrade is finalized.</param>
 /// <param name="OldestRelease">The oldest release to which nodes can return, also after finalization.</param>
 internal sealed record UpgradeStatus(
-    NodeRelease[] Nodes, NodeRelease Newest, int ClusterVersion, string? RollbackRelease, string? OldestRelease, string[] WaitingFeatures)
+    NodeRelease[] Nodes, NodeRelease Newest, int ClusterVersion, string? RollbackRelease, string OldestRelease, string[] WaitingFeatures)
 {
-    /// <returns>Null if no node that responds runs 1.4.0 or later.</returns>
+    /// <returns>Null if no node that responds reports the state of an upgrade.</returns>
     public static async Task<UpgradeStatus?> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
         var cluster = await admin.DescribeClusterAsync(ct: ct);
-        var names = cluster.Nodes.ToDictionary(node => $"{node.Id}", node => node.Id);
         var reports = await Task.WhenAll(cluster.Nodes.Select(ReadReportAsync));
         var newest = reports.MaxBy(
             report => (report.Number(UpgradeNames.NodeVersion), report.Number(UpgradeNames.ClusterVersion), report.Release));
-        if (newest?.Number(UpgradeNames.ClusterVersion) is not { } clusterVersion)
+        if (newest?.Number(UpgradeNames.ClusterVersion) is not { } clusterVersion
+            || newest.Text(UpgradeNames.OldestRelease) is not { } oldestRelease)
         {
             return null;
         }
 
-        // Release 1.4.0 does not report the oldest release. Once it is finalized, that is 1.4.0 itself.
-        var rollbackRelease = newest.Text(UpgradeNames.RollbackRelease);
-        var oldestRelease = newest.Text(UpgradeNames.OldestRelease) ?? rollbackRelease ?? newest.Text(UpgradeNames.NodeRelease);
         return new(
-            [.. reports.Select(ReleaseOf)], ReleaseOf(newest), clusterVersion, rollbackRelease, oldestRelease,
+            [.. reports.Select(ReleaseOf)], ReleaseOf(newest), clusterVersion, newest.Text(UpgradeNames.RollbackRelease), oldestRelease,
             newest.List(UpgradeNames.WaitingFeatures));
 
-        // Nodes before 1.4.0 do not report their own release, but their peers know it.
-        NodeRelease ReleaseOf(Report own)
-        {
-            var report = own.Problem is null && own.Text(UpgradeNames.NodeRelease) is null ? newest with { Node = own.Node } : own;
-            return new(
-                own.Node, report.Text(UpgradeNames.NodeRelease), report.Number(UpgradeNames.NodeVersion),
-                own.List(UpgradeNames.NewSettings), own.Problem, own.Text(UpgradeNames.AutoFinalize) == "true");
-        }
+        static NodeRelease ReleaseOf(Report report) => new(
+            report.Node, report.Text(UpgradeNames.NodeRelease), report.Number(UpgradeNames.NodeVersion),
+            report.List(UpgradeNames.NewSettings), report.Problem, report.Text(UpgradeNames.AutoFinalize) == "true");
 
         async Task<Report> ReadReportAsync(NodeDescription node)
         {
+            var names = new Dictionary<string, NodeId> { [$"{node.Id}"] = node.Id };
             try
             {
                 return node.IsFenced ? new(node.Id, null, "offline") : new(node.Id, await admin.DescribeResourcesAsync(

@@ -2,16 +2,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller.Commands;
 
-/// <summary>The route to the metadata leader's controller.</summary>
-/// <param name="DeduplicatesCommands">It recognises commands that other leaders have executed. False up to release 1.0.0.</param>
-internal readonly record struct LeaderLink(IActorRef Controller, bool DeduplicatesCommands);
-
 /// <summary>Sends this node's commands to the metadata leader, and delivers each reply once this node's image shows its effect.</summary>
 /// <remarks>Owner: the controller. A command with a timeout is retried across leader changes; <see cref="CommandExecutor"/> executes it
 /// once. A command without one is refused when its leader is lost, because its sender has retries of its own.</remarks>
 /// <param name="origin">Unique to this controller instance.</param>
-/// <param name="findLeader">Returns null while no leader is known.</param>
-internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink?> findLeader, Action<IActorRef, IReply> deliver)
+/// <param name="findLeader">Returns the route to the metadata leader's controller, or null while no leader is known.</param>
+internal sealed class CommandRouter(Guid origin, IActorRef self, Func<IActorRef?> findLeader, Action<IActorRef, IReply> deliver)
 {
     /// <summary>Limit of the commands that wait for another node.</summary>
     private const int CommandsMax = 10_000;
@@ -36,7 +32,7 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
     {
         var (pending, leader) = (new PendingCommand(_lastCorrelationId++, command, client, now, timeout), findLeader());
         _pendingCommands.Add(pending.Number, pending);
-        if (_pendingCommands.Count > CommandsMax && !self.Equals(leader?.Controller))
+        if (_pendingCommands.Count > CommandsMax && !self.Equals(leader))
         {
             Refuse(pending, $"{CommandsMax} commands wait for the metadata leader already.");
         }
@@ -131,16 +127,10 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
         }
     }
 
-    private void Send(PendingCommand pending, LeaderLink leader, TimeSpan now)
+    private void Send(PendingCommand pending, IActorRef leader, TimeSpan now)
     {
-        if (pending.IsRetriable && !leader.DeduplicatesCommands)
-        {
-            Complete(pending, CommandOutcomes.Unknown(pending.Command));    // this leader could execute it a second time
-            return;
-        }
-
-        leader.Controller.Tell(new ForwardedCommand(pending.Number, pending.Command, origin, pending.RetrySince), self);
-        if (pending is { SentAt: null, Timeout: not null } && leader.DeduplicatesCommands)
+        leader.Tell(new ForwardedCommand(pending.Number, pending.Command, origin, pending.RetrySince), self);
+        if (pending is { SentAt: null, Timeout: not null })
         {
             pending.RetrySince = _version;
         }
@@ -174,8 +164,8 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
         /// <summary>See <see cref="ForwardedCommand.RetrySince"/>.</summary>
         public long? RetrySince { get; set; }
 
-        /// <summary>It has been sent, and only to leaders that store each command's result in the metadata log, so a retry is not executed
-        /// twice.</summary>
+        /// <summary>It has been sent, and has a timeout. Leaders store each command's result in the metadata log, so a retry is not
+        /// executed twice.</summary>
         public bool IsRetriable => RetrySince is not null;
 
         public string? LastRefusal { get; set; }

@@ -40,8 +40,7 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
     public void OnLeaders(ReportLeaders report)
     {
         var elected = report.Leaders;
-        var registered = Image.Nodes.GetValueOrDefault(new NodeId(elected.Node))?.Process ?? 0;
-        if (registered != 0 && registered != report.Process)
+        if (Image.Nodes.GetValueOrDefault(new NodeId(elected.Node)) is { } registered && registered.Process != report.Process)
         {
             return;    // from the node's previous process
         }

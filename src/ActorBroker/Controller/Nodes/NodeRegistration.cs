@@ -59,7 +59,7 @@ internal sealed class NodeRegistration(
     public void RenewIfDeparted()
     {
         var (node, self) = (replica.Image.Nodes.GetValueOrDefault(context.Id), context.Settings.Node);
-        var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
+        var showsPreviousProcess = node is not null && node.Process != context.Settings.Process
             && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
         if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsDecommissioned: false } || showsPreviousProcess)
             && _admission.IsDue())
@@ -123,7 +123,7 @@ internal sealed class NodeRegistration(
 
     public void OnAccepted(NodeAccepted accepted, Address from)
     {
-        if (accepted.FolderId is { } folder && folder != context.Settings.Node.FolderId)
+        if (accepted.FolderId != context.Settings.Node.FolderId)
         {
             return;    // for the previous process at this address: an empty node must not take over its vote
         }
@@ -154,7 +154,7 @@ internal sealed class NodeRegistration(
 
     public void OnRejected(NodeRejected rejected, Address from, ActorSystem system)
     {
-        if ((rejected.FolderId is { } folder && folder != context.Settings.Node.FolderId) || rejected.IsRunning != IsComplete)
+        if (rejected.FolderId != context.Settings.Node.FolderId || rejected.IsRunning != IsComplete)
         {
             return;    // for the previous process at this address, or for a request that no longer matters
         }

@@ -1,8 +1,8 @@
-using ActorBroker.Controller.Commands;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using Akka.Actor;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Replication;
@@ -26,12 +26,10 @@ internal sealed class LeaderTracker(ControllerContext context, MetadataReplica r
     /// <summary>There has been no leader for so long that an election seems impossible.</summary>
     public bool IsQuorumLost => !IsKnown && context.Now - _lastContact > context.Settings.Timing.MetadataLeaderAbsence;
 
-    public LeaderLink? Find() => Local is not null ? new LeaderLink(context.Self, DeduplicatesCommands: true)
-        : Remote is { } link ? new LeaderLink(link.Actor, link.DeduplicatesCommands)
-        : null;
+    public IActorRef? Find() => Local is not null ? context.Self : Remote?.Actor;
 
     /// <summary>Drops the message if no leader is known.</summary>
-    public void Send(IPeerMessage message) => Find()?.Controller.Tell(message, context.Self);
+    public void Send(IPeerMessage message) => Find()?.Tell(message, context.Self);
 
     public void OnContact(ReplicaId leader)
     {

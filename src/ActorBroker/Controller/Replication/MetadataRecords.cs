@@ -5,7 +5,7 @@ using ActorBroker.Log;
 namespace ActorBroker.Controller.Replication;
 
 /// <summary>The format of the metadata log. Each proposal is one batch with one record, which makes it atomic.</summary>
-/// <remarks><code>key    null, or a <see cref="CommandReceipt"/> as JSON; releases up to 1.0.0 ignore the key
+/// <remarks><code>key    null, or a <see cref="CommandReceipt"/> as JSON
 /// value  [[manifest, event], …]   JSON; manifests and events as in <see cref="StateSerializer"/></code></remarks>
 internal static class MetadataRecords
 {

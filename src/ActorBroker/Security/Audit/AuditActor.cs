@@ -79,8 +79,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 
     private void OnFailed(ProduceFailed failed)
     {
-        // An older node forwards its entries without a correlation, and does not retry them.
-        if (failed.IsRetriable && failed.Correlation != 0)
+        if (failed.IsRetriable)
         {
             _outbox.RetryAfter(failed.Correlation, Outbox.RefusedPause);
         }

@@ -28,7 +28,7 @@ public sealed class CommandReceiptTests
 
         var (key, value, read) = Store(new CommandEvents(events, receipt));
 
-        Assert.Equal((StoredKey, Store(events).Value), (key, value));    // release 1.0.0 reads only the value
+        Assert.Equal((StoredKey, Store(events).Value), (key, value));
         var reply = CommandOutcomes.ReplyOf(command, Assert.IsType<CommandEvents>(read).Receipt, ClusterImage.Empty);
         Assert.Equal<MoveRefusal?>(outcome.Refusals, Assert.IsType<MovesPlanned>(reply).Refusals);
     }

@@ -28,7 +28,7 @@ internal sealed record ReportLoad(
     [JsonPropertyName("HasBrokenLinks")]
     public bool HasBrokenLinks { get; init; }
 
-    /// <summary>The replicas with damage that is not repaired yet; null if there are none, and up to release 1.3.0.</summary>
+    /// <summary>The replicas with damage that is not repaired yet; null if there are none.</summary>
     [JsonPropertyName("Damaged")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TopicPartition[]? Damaged { get; init; }

@@ -39,7 +39,7 @@ internal sealed class LoadReporter
 
         _history.Add(Counters.Take(), now - _sampledAt);
         _sampledAt = now;
-        if (_context.Node.Published.Current is { Nodes.Count: > 1 } image)
+        if (_context.Node.Published.Current is { Nodes.Count: > 1 })
         {
             _leader.Send(Report());
         }

@@ -74,9 +74,6 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
 
     private void AddNotices(NodeServices node) => _metrics.Notices =
     [
-        // Released clients know alarms only as notices, and a lost tail only as damage.
-        .. _metrics.Alarms.Where(alarm => alarm.Kind != TrashNames.LostTail)
-            .Select(alarm => new NoticeData { Kind = alarm.Kind, Subject = alarm.Topic, Text = alarm.Text }),
         .. node.Metadata.Current.Agreed.Descriptions
             .Select(each => new NoticeData { Kind = TrashNames.SettingsDiffer, Subject = each.Key, Text = each.Value }),
         .. from topic in node.Metadata.Current.Topics.Values

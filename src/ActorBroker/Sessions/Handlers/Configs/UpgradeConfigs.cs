@@ -11,17 +11,8 @@ internal static class UpgradeConfigs
     private static readonly string ProgramName =
         typeof(UpgradeConfigs).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
-        node.Id == self.Node ? OfThisNode(self)
-        : node.IsOnline && self.Metadata.VersionOf(node.Id) is { } version && version <= BrokerRelease.Current.Version
-            ? OfProgram(BrokerRelease.Introducing(version).Name, version)
-        : [];
-
-    private static NodeSetting[] OfProgram(string release, int version) =>
-    [
-        Text(UpgradeNames.NodeRelease, [release], "The release that the node runs."),
-        StaticNodeConfigs.Int(UpgradeNames.NodeVersion, version, "The highest metadata version that the node can read."),
-    ];
+    /// <summary>Only a node itself knows them.</summary>
+    public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) => node.Id == self.Node ? OfThisNode(self) : [];
 
     private static NodeSetting[] OfThisNode(NodeServices self)
     {
@@ -30,7 +21,9 @@ internal static class UpgradeConfigs
         var unknown = BrokerRelease.All.Where(release => release.Version > oldest.Version).SelectMany(release => release.NewSettings);
         return
         [
-            .. OfProgram(ProgramName, BrokerRelease.Current.Version),
+            Text(UpgradeNames.NodeRelease, [ProgramName], "The release that the node runs."),
+            StaticNodeConfigs.Int(
+                UpgradeNames.NodeVersion, BrokerRelease.Current.Version, "The highest metadata version that the node can read."),
             StaticNodeConfigs.Int(UpgradeNames.ClusterVersion, image.ClusterVersion, "The metadata version that decides what is written."),
             Text(UpgradeNames.RollbackRelease, oldest == BrokerRelease.Current ? [] : [oldest.Name],
                 "The release to which nodes can return; empty once the upgrade is finalized."),
