@@ -12,17 +12,18 @@ namespace ActorBroker.Tests.Controller;
 /// <summary>Renaming a type or a property must not change what nodes send or store.</summary>
 public sealed class WireNamesTests
 {
-    /// <summary>One of each message as release 1.1.0 wrote it: the manifest, the JSON, and any further bytes in hexadecimal.</summary>
-    private const string Released = "tests/ActorBroker.Tests/Controller/peer-messages-1.1.0.tsv";
+    /// <summary>One of each message as release 1.5.0 wrote it: the manifest, the JSON, and any further bytes in hexadecimal. A
+    /// ticket's <c>Events</c> and the <c>Saved</c> of <c>ChangeTrash</c> are left out, because that release does without them.</summary>
+    private const string Released = "tests/ActorBroker.Tests/Controller/peer-messages-1.5.0.tsv";
 
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
 
     [Fact]
-    public void Messages_of_1_1_0_are_read_and_written_with_the_same_names_and_values()
+    public void Messages_of_1_5_0_are_read_and_written_with_the_same_names_and_values()
     {
         var rows = Repository.Read(Released).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t'))
             .ToArray();
-        Assert.Equal(66, rows.Length);
+        Assert.Equal(95, rows.Length);
         foreach (var row in rows)
         {
             var (manifest, json, rest) = (row[0], Encoding.UTF8.GetBytes(row[1]), Convert.FromHexString(row.ElementAtOrDefault(2) ?? ""));

@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Formats;
 
 /// <summary>Collects what the writers produce, and compares it with what the held release wrote for the same input.</summary>
 /// <remarks>No switch rewrites a golden file, because only a checkout of that release can produce one.</remarks>
-internal sealed class GoldenFile(string name, int version = HeldFormat.MetadataVersion)
+internal sealed class GoldenFile(string name)
 {
     private const int RowBytes = 48, RowsMax = 64;
 
@@ -32,11 +32,11 @@ internal sealed class GoldenFile(string name, int version = HeldFormat.MetadataV
     /// <summary>Catches a new enum member or optional field, which no fixed input would use.</summary>
     public void AddMembers(params IEnumerable<Type> types)
     {
-        foreach (var type in types.Where(type => HeldFormat.Includes(type, version)))
+        foreach (var type in types.Where(type => HeldFormat.Includes(type)))
         {
             var members = type.IsEnum ? Enum.GetNames(type)
                 : type.GetProperties().Where(each => each.CanWrite).Select(each => each.Name);
-            Add($"members of {type.Name}", string.Join(' ', members.Where(member => HeldFormat.Includes(type, member, version))
+            Add($"members of {type.Name}", string.Join(' ', members.Where(member => HeldFormat.Includes(type, member))
                 .Order(StringComparer.Ordinal).Select(member => type.IsEnum ? $"{member}={Enum.Parse(type, member):D}" : member)));
         }
     }
@@ -45,25 +45,24 @@ internal sealed class GoldenFile(string name, int version = HeldFormat.MetadataV
     {
         var values = type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(each => each.IsLiteral && each.Name.EndsWith(nameEnding, StringComparison.Ordinal))
-            .Where(each => HeldFormat.Includes(type, each.Name, version)).Select(each => $"{each.GetRawConstantValue()}");
+            .Where(each => HeldFormat.Includes(type, each.Name)).Select(each => $"{each.GetRawConstantValue()}");
         Add($"{type.Name}.*{nameEnding}", string.Join(' ', values.Order(StringComparer.Ordinal)));
     }
 
     public void Verify()
     {
-        var file = version == HeldFormat.MetadataVersion ? name : $"{name}-{version}";
-        var path = Path.Combine(AppContext.BaseDirectory, "Formats", "Golden", $"{file}.txt");
+        var path = Path.Combine(AppContext.BaseDirectory, "Formats", "Golden", $"{name}.txt");
         var expected = File.Exists(path) ? File.ReadAllLines(path) : [];
         if (expected.SequenceEqual(_lines)) return;
 
-        var actualPath = Path.Combine(AppContext.BaseDirectory, $"{file}.actual");
+        var actualPath = Path.Combine(AppContext.BaseDirectory, $"{name}.actual");
         File.WriteAllLines(actualPath, _lines);
         var at = expected.Zip(_lines).TakeWhile(pair => pair.First == pair.Second).Count();
         Assert.Fail($"""
-            A stored format differs from that of metadata version {version}, so a rollback may not read it.
-            Gate the change with a ClusterFeature, and list new types and members in HeldFormat.WrittenFromVersion13.
+            A stored format differs from that of metadata version {HeldFormat.MetadataVersion}, so a rollback may not read it.
+            Gate the change with a ClusterFeature, and list new types and members in HeldFormat.WrittenAfterFinalization.
             Edit the golden file only for a C# name that is not stored.
-            Formats/Golden/{file}.txt, line {at + 1}: {expected.ElementAtOrDefault(at)}
+            Formats/Golden/{name}.txt, line {at + 1}: {expected.ElementAtOrDefault(at)}
             {actualPath}: {_lines.ElementAtOrDefault(at)}
             """);
     }

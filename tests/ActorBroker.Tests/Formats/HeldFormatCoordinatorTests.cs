@@ -42,12 +42,10 @@ public sealed class HeldFormatCoordinatorTests
     }
 
     /// <summary>The held release skips unknown record types and tagged fields, and so would lose their state silently.</summary>
-    [Theory]
-    [InlineData(HeldFormat.MetadataVersion)]
-    [InlineData(HeldFormat.PreviousVersion)]
-    public void A_new_record_type_or_field_needs_a_gate(int version)
+    [Fact]
+    public void A_new_record_type_or_field_needs_a_gate()
     {
-        var golden = new GoldenFile("coordinator-fields", version);
+        var golden = new GoldenFile("coordinator-fields");
         Type[] values =
         [
             typeof(OffsetCommitValue), typeof(GroupMetadataValue), typeof(TransactionLogValue), typeof(ConsumerGroupMetadataValue),

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller.Replication;
@@ -11,20 +13,36 @@ public sealed class HeldFormatMetadataTests
 {
     private readonly JsonSamples _samples = new(StateJson.Default.Options);
 
-    [Theory]
-    [InlineData(HeldFormat.MetadataVersion)]
-    [InlineData(HeldFormat.PreviousVersion)]
-    public void Every_event_and_state_keeps_its_json(int version)
+    [Fact]
+    public void Every_event_and_state_keeps_its_json()
     {
-        var golden = new GoldenFile("metadata-events", version);
-        var samples = new JsonSamples(StateJson.Default.Options, version);
-        foreach (var stored in JsonSamples.KindsOf<IStored>(version).Select(samples.Of))
+        var golden = new GoldenFile("metadata-events");
+        foreach (var stored in JsonSamples.KindsOf<IStored>().Select(_samples.Of))
         {
             golden.Add(StateSerializer.ManifestOf(stored), StateSerializer.Write(stored));
         }
 
-        golden.AddMembers(samples.Enums);
+        golden.AddMembers(_samples.Enums);
         golden.Verify();
+    }
+
+    /// <summary>Nothing writes these versions any more, but their logs are still replayed.</summary>
+    [Theory]
+    [InlineData(11)]
+    [InlineData(12)]
+    public void The_events_and_states_of_earlier_versions_are_read_whole(int version)
+    {
+        var lines = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Formats", "Golden", $"metadata-events-{version}.txt"));
+        var stored = lines.Select(line => line.Split(": ", 2)).Where(line => line[1].StartsWith('{')).ToArray();
+        var types = JsonSamples.KindsOf<IStored>().ToDictionary(type => StateSerializer.ManifestOf(_samples.Of(type)));
+
+        Assert.NotEmpty(stored);
+        Assert.All(stored, line =>
+        {
+            // The samples are not valid, so they bypass the checks of StateSerializer.Read.
+            var read = JsonSerializer.Deserialize(line[1], types[line[0]], StateJson.Default.Options)!;
+            Assert.Equal(line[1], Encoding.UTF8.GetString(StateSerializer.Write(read)));
+        });
     }
 
     /// <summary>The snapshot comes from applied events, to catch a gated property that the state fills without its gate.</summary>
@@ -56,31 +74,28 @@ public sealed class HeldFormatMetadataTests
     }
 
     [Fact]
-    public void A_deleted_topic_in_the_trash_keeps_the_snapshot_of_the_previous_release()
+    public void A_deletion_of_version_12_is_replayed_as_its_release_did()
     {
-        var golden = new GoldenFile("trash", HeldFormat.PreviousVersion);
-        var samples = new JsonSamples(StateJson.Default.Options, HeldFormat.PreviousVersion);
-        var topic = samples.Of<TopicCreated>() with { IsInternal = false, Configs = new() { ["retention.ms"] = "1000" } };
+        var golden = new GoldenFile("trash-12");
+        var topic = _samples.Of<TopicCreated>() with { IsInternal = false, Configs = new() { ["retention.ms"] = "1000" } };
         IMetadataEvent[] events =
         [
-            samples.Of<ClusterCreated>(), new ClusterUpgraded(HeldFormat.PreviousVersion), samples.Of<NodeRegistered>(),
-            samples.Of<NodeSettingsDeclared>(), topic, samples.Of<TopicsTrashed>(), samples.Of<TopicDeleted>(),
-            samples.Of<TrashOffsetsSaved>(), samples.Of<TrashTrimmed>(),
+            _samples.Of<ClusterCreated>(), new ClusterUpgraded(12), _samples.Of<NodeRegistered>(),
+            _samples.Of<NodeSettingsDeclared>(), topic, _samples.Of<TopicsTrashed>(), _samples.Of<TopicDeleted>(),
+            _samples.Of<TrashOffsetsSaved>(), _samples.Of<TrashTrimmed>(),
         ];
 
         var deleted = MetadataState.Empty.Apply(events, version: 1);
         golden.Add("deleted", StateSerializer.Write(deleted.ToSnapshot()));
-        golden.Add("purged", StateSerializer.Write(deleted.Apply(samples.Of<TrashPurged>()).ToSnapshot()));
+        golden.Add("purged", StateSerializer.Write(deleted.Apply(_samples.Of<TrashPurged>()).ToSnapshot()));
         golden.Verify();
     }
 
-    [Theory]
-    [InlineData(HeldFormat.MetadataVersion)]
-    [InlineData(HeldFormat.PreviousVersion)]
-    public void A_new_topic_setting_needs_a_newer_version(int version)
+    [Fact]
+    public void A_new_topic_setting_needs_a_newer_version()
     {
-        var golden = new GoldenFile("topic-settings", version);
-        var held = TopicSetting.All.Values.Where(setting => setting.Since <= version);
+        var golden = new GoldenFile("topic-settings");
+        var held = TopicSetting.All.Values.Where(setting => HeldFormat.Includes(typeof(TopicSetting), setting.Name));
         foreach (var setting in held.OrderBy(setting => setting.Name, StringComparer.Ordinal)) golden.Add(setting.Name, $"{setting.Type}");
         golden.Verify();
     }

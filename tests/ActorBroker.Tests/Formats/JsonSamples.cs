@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Formats;
 
 /// <summary>Fills every property of a stored JSON type from its contract, so that a new one changes the bytes even if its default is
 /// omitted. Collections get one item, which keeps hash order out of the bytes.</summary>
-internal sealed class JsonSamples(JsonSerializerOptions options, int version = HeldFormat.MetadataVersion)
+internal sealed class JsonSamples(JsonSerializerOptions options)
 {
     public static readonly Guid Id = new("01020304-0506-0708-090a-0b0c0d0e0f10");
 
@@ -16,8 +16,8 @@ internal sealed class JsonSamples(JsonSerializerOptions options, int version = H
     /// <summary>The enums that the samples so far contain.</summary>
     public IEnumerable<Type> Enums => _enums.OrderBy(type => type.Name, StringComparer.Ordinal);
 
-    public static IEnumerable<Type> KindsOf<T>(int version = HeldFormat.MetadataVersion) => typeof(T).Assembly.GetTypes()
-        .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(T)) && HeldFormat.Includes(type, version))
+    public static IEnumerable<Type> KindsOf<T>() => typeof(T).Assembly.GetTypes()
+        .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(T)) && HeldFormat.Includes(type))
         .OrderBy(type => type.Name, StringComparer.Ordinal);
 
     public T Of<T>() => (T)Of(typeof(T));
@@ -34,7 +34,7 @@ internal sealed class JsonSamples(JsonSerializerOptions options, int version = H
         {
             JsonTypeInfoKind.Object => new JsonObject(contract.Properties
                 .Where(each => each.Set is not null || each.AssociatedParameter is not null)
-                .Where(each => HeldFormat.Includes(type, each.Name, version))
+                .Where(each => HeldFormat.Includes(type, each.Name))
                 .Select(each => KeyValuePair.Create(each.Name, NodeOf(each.PropertyType)))),
             JsonTypeInfoKind.Enumerable => new JsonArray(NodeOf(contract.ElementType!)),
             JsonTypeInfoKind.Dictionary => new JsonObject { [$"{ScalarOf(contract.KeyType!)}"] = NodeOf(contract.ElementType!) },
@@ -50,7 +50,7 @@ internal sealed class JsonSamples(JsonSerializerOptions options, int version = H
         if (type.IsEnum)
         {
             _enums.Add(type);
-            var last = Enum.GetNames(type).Last(member => HeldFormat.Includes(type, member, version));
+            var last = Enum.GetNames(type).Last(member => HeldFormat.Includes(type, member));
             return JsonNode.Parse($"{Enum.Parse(type, last):D}")!;
         }
 
