@@ -32,7 +32,7 @@ jobs:
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v4
         with:
-          # The rolling upgrades build earlier releases from the history.
+          # The rolling upgrade builds the last release from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-dotnet@v4

@@ -124,7 +124,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
                     self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
         var transportSettings = new PeerTransportSettings(
-            identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock, watch, events);
+            identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock, watch, events, storage.PeerVersionMin);
         var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), RemoteControllers.TransportName);
         _clock = Context.ActorOf(ClockActor.Props(self, storage, image, transport, events), "clock");
         _diskSpeed = Context.ActorOf(DiskSpeedActor.Props(self, storage, image, transport, events), "disk-speed");
@@ -216,6 +216,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Declared =
                 AgreedSettings.ValuesOf(_settings.TopicDefaults, _settings.Groups.OffsetsRetention, _settings.Cluster.TrashRetention),
             Release = environment.Release,
+            PeerVersionMin = local.Storage.PeerVersionMin,
             Timing = _settings.Partition.Timing,
             HasSharedStore = local.Storage.Bucket.IsShared,
             Ranks = local.Storage.Ranks,

@@ -341,6 +341,7 @@ public sealed class BrokerNode : IAsyncDisposable
         var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket, Identity = data.Identity };
         PrepareStorage(storage, bucket, data);
         NodeStorage.Register(system, storage);
+        ReleaseProbe.Announce(system);
         var cluster = Akka.Cluster.Cluster.Get(system);
         var peers = PeersFile.Read(options.Files!, data.Path);
         var hadOthers = peers.Any(peer => peer.Node != settings.NodeId);

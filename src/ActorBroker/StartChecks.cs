@@ -1,14 +1,13 @@
 using ActorBroker.Log.Files;
 using ActorBroker.Membership;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Transport;
 using ActorBroker.Storage;
-using Akka.Actor;
+using ActorBroker.Versions;
 using Akka.Configuration;
 
 namespace ActorBroker;
 
-/// <summary>Checks the object store and compatibility with earlier releases before the node changes its data.</summary>
+/// <summary>Checks the object store and the peers' releases before the node changes its data.</summary>
 /// <param name="Folder">The data folder to use.</param>
 /// <param name="Warnings">For the log, once the node has one.</param>
 internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings)
@@ -45,27 +44,30 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
 
         var seeds = config.GetStringList("akka.cluster.seed-nodes");
         var (folder, warning) = DataLocation.Find(settings.DataDir, settings.NodeId, isAlone: seeds.Count == 0);
-
-        // Look for peers of the first release only if the data folder is new or was written by that release: a node with newer data has
-        // already joined its peers. Skip TLS ports, where the plain-text probe would be a failed handshake.
-        if (NodeProperties.TryRead(folder) is null or { Format: 0 } && !config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl"))
+        if (NodeProperties.TryRead(folder) is { } found && found.Format < BrokerRelease.Previous.Format)
         {
-            await RefuseLegacyPeersAsync(seeds.Concat(PeersFile.Read(files, folder).Select(peer => peer.Address)), cancellationToken)
-                .ConfigureAwait(false);
+            await RefuseOtherReleasesAsync(config, settings, files, folder, found.Format, cancellationToken).ConfigureAwait(false);
         }
 
         return new StartChecks(folder, warning is null ? warnings : [.. warnings, warning]);
     }
 
-    /// <summary>Refuses to start if a peer runs the first release. This precedes the migration of the data folder, so the node can still be
-    /// started with that release. A new node would wait for such peers forever, or form a second cluster beside them.</summary>
-    private static async Task RefuseLegacyPeersAsync(IEnumerable<string> peers, CancellationToken cancellationToken)
+    /// <summary>Older data is migrated only while no node of another release runs, because that ends the way back.</summary>
+    private static async Task RefuseOtherReleasesAsync(
+        Config config, BrokerSettings settings, ILogFiles files, string folder, int format, CancellationToken cancellationToken)
     {
-        var addresses = peers.Select(peer => Address.TryParse(peer, out var address) && address.HasGlobalScope ? address : null);
-        if (await LegacyNodeProbe.FindAsync(addresses.OfType<Address>().Distinct(), cancellationToken).ConfigureAwait(false)
-            is { Length: > 0 } legacy)
+        var peers = PeersFile.Read(files, folder);
+        if (peers.All(peer => peer.Node == settings.NodeId) && config.GetStringList("akka.cluster.seed-nodes").Count == 0)
         {
-            throw new NodeStartException($"{IncompatiblePeerActor.UpgradeAdvice(legacy)}. This node's data is unchanged");
+            return;
+        }
+
+        var security = new NodeSecurity(settings.Security, TimeProvider.System);
+        var others = await ReleaseProbe.FindOtherReleasesAsync(
+            NodeConfig.WithPeers(config, settings.NodeId, peers), security.CreateSystem, cancellationToken).ConfigureAwait(false);
+        if (others.Length > 0)
+        {
+            throw new NodeStartException(UpgradeRule.OlderData(folder, format, others));
         }
     }
 

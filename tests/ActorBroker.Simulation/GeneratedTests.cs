@@ -21,7 +21,7 @@ public sealed class GeneratedTests(ITestOutputHelper output)
         Task.WhenAll(CheckAsync("--scenario files --part 1/2"), CheckAsync("--scenario files --part 2/2"));
 
     [Fact]
-    public Task A_finalization_survives_a_power_failure_at_each_step() => CheckAsync("--scenario upgrade --runs 3");
+    public Task Finalizations_and_migrations_survive_a_power_failure_at_each_step() => CheckAsync("--scenario upgrade --runs 3");
 
     [Fact]
     public Task More_mistakes_are_undone() => CheckAsync("--scenario undo --seed 7 --runs 60");

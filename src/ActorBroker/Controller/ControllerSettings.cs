@@ -36,6 +36,9 @@ internal sealed record ControllerSettings(
     /// <summary>The simulation also runs as an earlier release.</summary>
     public BrokerRelease Release { get; init; } = BrokerRelease.Current;
 
+    /// <summary>See <see cref="Storage.DataIdentity.PeerVersionMin"/>.</summary>
+    public int PeerVersionMin { get; init; }
+
     /// <summary>This node's values of the <see cref="AgreedSettings"/>.</summary>
     public Dictionary<string, string> Declared { get; init; } = [];
 

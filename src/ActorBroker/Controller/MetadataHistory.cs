@@ -60,7 +60,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),
         ReplicasGivenUp lost => lost.Partitions.SelectMany(OfRemaining),
         ClusterUpgraded upgraded when image.Nodes.Count > 0 => [new CausalEvent(
-            EventKinds.Node, $"the upgrade to {Versions.BrokerRelease.Introducing(upgraded.Version).Name} is finalized",
+            EventKinds.Node, $"the upgrade to {Versions.BrokerRelease.Current.RequiredBy(upgraded.Version).Name} is finalized",
             "all nodes run that release or a later one") { Nodes = [leader.Value] }],
         TopicConfigured configured when image.Topic(configured.Name) is { } topic => OfKeyPlacement(topic, configured),
         _ => [],

@@ -18,7 +18,7 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
     /// <summary>Another role has the ID of its data directory.</summary>
     public const string FolderRolePrefix = "folder-";
 
-    /// <summary>A third role has its metadata version, from version 11 on.</summary>
+    /// <summary>A third role has its metadata version.</summary>
     public const string VersionRolePrefix = "version-";
 
     /// <summary>Polls, because no event is raised when this node loses a member that is already marked unreachable.</summary>

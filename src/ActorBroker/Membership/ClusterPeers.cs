@@ -32,6 +32,10 @@ internal sealed class ClusterPeers(Address self)
     public IEnumerable<Address> OtherMembers =>
         _members.Select(member => member.Address).Where(address => !address.Equals(Self)).Distinct();
 
+    /// <summary>The running nodes that cannot read a metadata version.</summary>
+    public IEnumerable<Address> OlderThan(int version) => _members
+        .Where(member => member.IsLive && member.Node != NodeId.None && member.EventsVersion < version).Select(member => member.Address);
+
     /// <summary>Replaces the whole view.</summary>
     public void UpdateMembers(MembershipView seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
 

@@ -15,9 +15,10 @@ namespace ActorBroker.Membership;
 /// <param name="Members">The props of an actor that sends <see cref="MembershipView"/> to its parent.</param>
 /// <param name="Serializer">For the RPCs on the links.</param>
 /// <param name="Liveness">The node's <see cref="PeerLivenessActor"/>.</param>
+/// <param name="PeerVersionMin">See <see cref="DataIdentity.PeerVersionMin"/>.</param>
 internal sealed record PeerTransportSettings(
     PeerIdentity Identity, Address Address, Props Members, SerializerWithStringManifest Serializer, TimeProvider Clock,
-    IActorRef? Liveness = null, EventRecorder? Events = null);
+    IActorRef? Liveness = null, EventRecorder? Events = null, int PeerVersionMin = 0);
 
 /// <summary>Owns the links to other nodes, exchanges the tickets (credentials) that authenticate them, and routes inbound RPCs: an
 /// <see cref="ICoordinatorRpc"/> to its parent, and the others to the controller.</summary>
@@ -329,13 +330,13 @@ internal sealed class PeerTransportActor : ReceiveActor, IWithTimers
 
     private Address? AddressOf(int node) => MemberOf(node)?.Address;
 
-    /// <returns>Null for this node, for one that is no member, and for one that is too old for the cluster. A node that
-    /// was rolled back too late thus gets no link, and so no data that it would misread before it is refused.</returns>
+    /// <returns>Null for this node, for one that is no member, and for one that is too old for the cluster or for this node's data. A
+    /// node that was not upgraded, or was rolled back too late, thus gets no link, and so no data that it would misread.</returns>
     private ClusterMember? MemberOf(int node)
     {
         var id = new NodeId(node);
         var member = node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id));
-        return member is { EventsVersion: > 0 and var version } && version < _replicaPeers.ClusterVersion ? null : member;
+        return member?.EventsVersion >= Math.Max(_replicaPeers.ClusterVersion, _settings.PeerVersionMin) ? member : null;
     }
 
     private IActorRef LinkTo(int node)

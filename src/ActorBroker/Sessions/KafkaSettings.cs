@@ -26,7 +26,7 @@ internal sealed record KafkaSettings(
     /// <summary>The node's startup settings, as DescribeConfigs reports them.</summary>
     internal IReadOnlyList<Handlers.Configs.NodeSetting> Described { get; init; } = [];
 
-    /// <summary>The settings in the node's configuration that some earlier release does not know.</summary>
+    /// <summary>The settings in the node's configuration that the previous release does not know.</summary>
     internal IReadOnlyList<string> NewSettings { get; init; } = [];
 
     /// <summary>The defaults and bounds of per-group settings, or null if this node does not support per-group settings.</summary>

@@ -5,11 +5,12 @@ using ActorBroker.Versions;
 namespace ActorBroker.Storage;
 
 /// <summary>Ties a data directory to its node, and locks out the releases that cannot read it. Its format follows the cluster's version,
-/// not the program's, so that an upgrade can be rolled back until it is finalized.</summary>
+/// so that an upgrade can be rolled back until it is finalized. Older data gets the program's format at once.</summary>
 internal sealed class DataIdentity
 {
     private readonly ILogFiles _files;
     private readonly string _folder;
+    private readonly BrokerRelease _program;
     private NodeProperties _stored;
 
     /// <summary>Verifies that the directory belongs to this node, or records that it does.</summary>
@@ -32,8 +33,10 @@ internal sealed class DataIdentity
                 + $"{program.Format}): start that version, or a later one. A finalized upgrade cannot be rolled back");
         }
 
-        (_files, _folder, Id) = (files, folder, found?.FolderId ?? newId);
-        _stored = new NodeProperties(node, Id, Math.Max(found?.Format ?? 0, BrokerRelease.OldestRollbackTarget.Format));
+        (_files, _folder, _program, Id) = (files, folder, program, found?.FolderId ?? newId);
+        _stored = found?.Format < program.OldestPeer.Format
+            ? new NodeProperties(node, Id, program.Format, IsMigrating: true)
+            : new NodeProperties(node, Id, found?.Format ?? program.OldestPeer.Format, found?.IsMigrating ?? false);
         if (_stored != found)
         {
             _stored.Write(files, folder);
@@ -46,15 +49,28 @@ internal sealed class DataIdentity
     /// <summary>When a node first used the directory, in ms since 1970; 0 if that is unknown.</summary>
     public long CreatedMs { get; init; }
 
+    public int Format => _stored.Format;
+
+    /// <summary>See <see cref="NodeProperties.IsMigrating"/>.</summary>
+    public bool IsMigrating => _stored.IsMigrating;
+
+    /// <summary>The metadata version that a peer must read. The directory proves it before the node knows its cluster's version.</summary>
+    public int PeerVersionMin => (_stored.Format == _program.Format ? _program : _program.OldestPeer).Version;
+
     /// <summary>Durably raises the format. Call it before anything on this node can use the features of a committed version.</summary>
     /// <exception cref="Log.LogIOException">The file cannot be written.</exception>
-    public void Require(int clusterVersion)
+    public void Require(int clusterVersion) =>
+        Store(_stored with { Format = Math.Max(_stored.Format, _program.RequiredBy(clusterVersion).Format) });
+
+    /// <exception cref="Log.LogIOException">The file cannot be written.</exception>
+    public void OnMigrated() => Store(_stored with { IsMigrating = false });
+
+    private void Store(NodeProperties changed)
     {
-        if (BrokerRelease.RequiredBy(clusterVersion).Format is var format && format > _stored.Format)
+        if (changed != _stored)
         {
-            var raised = _stored with { Format = format };
-            raised.Write(_files, _folder);
-            _stored = raised;
+            changed.Write(_files, _folder);
+            _stored = changed;
         }
     }
 }

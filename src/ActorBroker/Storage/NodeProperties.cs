@@ -9,10 +9,11 @@ namespace ActorBroker.Storage;
 /// <summary>The file <c>node.properties</c>: which node a data folder belongs to, and in which format it is.</summary>
 /// <param name="FolderId">Null: the version that wrote the file gave folders no id.</param>
 /// <param name="Format">0: the file names none.</param>
-internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
+/// <param name="IsMigrating">The format already locks out earlier releases, but their files may not be converted yet.</param>
+internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format, bool IsMigrating = false)
 {
     public const string FileName = "node.properties";
-    private const string NodeKey = "node.id=", FolderKey = "folder.id=", FormatKey = "format=";
+    private const string NodeKey = "node.id=", FolderKey = "folder.id=", FormatKey = "format=", MigratingLine = "migrating=true";
 
     /// <returns>Null: the folder has no such file.</returns>
     /// <exception cref="NodeStartException">The file is damaged.</exception>
@@ -30,7 +31,7 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
         Guid? folderId = ValueOf(FolderKey) is not { } text ? null
             : Guid.TryParse(text, out var id) && id != Guid.Empty ? id
             : throw Damaged();
-        return new NodeProperties(new NodeId(Number(ValueOf(NodeKey))), folderId, Number(ValueOf(FormatKey) ?? "0"));
+        return new(new NodeId(Number(ValueOf(NodeKey))), folderId, Number(ValueOf(FormatKey) ?? "0"), lines.Contains(MigratingLine));
 
         string? ValueOf(string key) => Array.Find(lines, line => line.StartsWith(key, StringComparison.Ordinal))?[key.Length..].Trim();
 
@@ -60,5 +61,6 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
     public void Write(ILogFiles files, string folder) => files.Replace(
         Path.Combine(folder, FileName),
         Encoding.UTF8.GetBytes(
-            string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")));
+            string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")
+            + (IsMigrating ? $"{MigratingLine}\n" : "")));
 }

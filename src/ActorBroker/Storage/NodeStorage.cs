@@ -37,6 +37,8 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
     /// <summary>Null for storage that no node has claimed.</summary>
     internal DataIdentity? Identity { get; init; }
 
+    internal int PeerVersionMin => Identity?.PeerVersionMin ?? 0;
+
     internal RecordDisposal Disposal => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Files, DataFolder, Clock, Space));
 
     internal DiskSpeed Speed { get; } = new();

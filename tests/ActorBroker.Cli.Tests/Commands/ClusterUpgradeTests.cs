@@ -14,68 +14,49 @@ public sealed class ClusterUpgradeTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
-    [InlineData("1.3.0", 6, @"remove broker.cluster.auto-finalize.*can return to 1\.3\.0.*the trash.*without a copy.*upgrade finalize")]
-    [InlineData("1.4.0", 7, @"can return to 1\.4\.0\s+waiting: undeleting a topic without a copy; "
-        + @"the return of a data directory that another one has replaced\s+next: verify.*upgrade finalize")]
-    public async Task An_upgrade_waits_and_says_so_until_it_is_finalized(string release, int format, string status)
+    [Fact]
+    public async Task An_upgrade_waits_and_says_so_until_it_is_finalized()
     {
-        await using var node = await StartAsync(release, Hold);
+        await using var node = await StartAsync("1.5.0", Hold);
 
-        Assert.Matches($"(?s){status}", (await RunAsync(node, "cluster upgrade status")).Ok().Output);
-        Assert.Matches($"(?s)upgrade-pending.*can return to {release}", (await RunAsync(node, "doctor --json")).Output);
-        Assert.Equal($"format={format}", FormatOf(node));
+        var status = (await RunAsync(node, "cluster upgrade status")).Ok().Output;
+        Assert.Matches(@"(?s)can return to 1\.5\.0\s+next: verify.*upgrade finalize", status);
+        Assert.Matches(@"(?s)upgrade-pending.*can return to 1\.5\.0", (await RunAsync(node, "doctor --json")).Output);
+        Assert.Equal("format=8", FormatOf(node));
 
         Assert.Contains("is finalized", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
 
-        Assert.Equal("format=8", FormatOf(node));
+        Assert.Equal("format=9", FormatOf(node));
         Assert.Equal(
-            "finalized: any node can run 1.5.0 or a later release", (await RunAsync(node, "cluster upgrade status")).Ok().Lines[^1]);
+            "finalized: any node can run 2.0.0 or a later release", (await RunAsync(node, "cluster upgrade status")).Ok().Lines[^1]);
         Assert.Contains("was already", (await RunAsync(node, "cluster upgrade finalize")).Ok().Output, StringComparison.Ordinal);
         Assert.DoesNotContain("upgrade-pending", (await RunAsync(node, "doctor --json")).Output, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(null)]
-    [InlineData("1.3.0")]
-    [InlineData("1.4.0")]
-    public async Task A_new_cluster_and_an_embedded_node_start_finalized(string? release)
+    [InlineData(null, Hold)]
+    [InlineData("1.4.0", Hold)]
+    [InlineData("1.5.0", "broker.cluster.auto-finalize=on")]
+    public async Task A_new_a_migrated_and_an_automatic_cluster_start_finalized(string? release, string setting)
     {
-        await using var node = await StartAsync(release, release is null ? [Hold] : []);
+        await using var node = await StartAsync(release, setting);
 
         var status = (await RunAsync(node, "cluster upgrade status --json")).Json.Single();
         Assert.True(status.GetProperty("finalized").GetBoolean());
-        Assert.Equal("1.5.0", status.GetProperty("oldestRelease").GetString());
-        Assert.Equal("format=8", FormatOf(node));
+        Assert.Equal("2.0.0", status.GetProperty("oldestRelease").GetString());
+        Assert.Equal("format=9", FormatOf(node));
     }
 
     [Fact]
-    public async Task A_finalization_to_the_version_of_1_4_0_keeps_the_rollback_to_that_release()
+    public async Task A_lower_or_unknown_version_is_refused()
     {
-        await using var node = await StartAsync("1.3.0", Hold);
+        await using var node = await StartAsync("1.5.0", Hold);
         using var admin = new BrokerAdmin(node.Bootstrap);
 
-        await admin.FinalizeUpgradeAsync(new NodeId(1), 12, default);
-
-        var status = (await RunAsync(node, "cluster upgrade status --json")).Json.Single();
-        Assert.False(status.GetProperty("finalized").GetBoolean());
-        Assert.Equal("1.4.0", status.GetProperty("rollbackRelease").GetString());
-        Assert.Empty(status.GetProperty("nodes")[0].GetProperty("newSettings").EnumerateArray());
-        Assert.Equal("format=7", FormatOf(node));
-    }
-
-    [Theory]
-    [InlineData("1.3.0", 11)]
-    [InlineData("1.4.0", 12)]
-    public async Task A_lower_or_unknown_version_is_refused(string release, int held)
-    {
-        await using var node = await StartAsync(release, Hold);
-        using var admin = new BrokerAdmin(node.Bootstrap);
-
-        foreach (var version in (int[])[-1, held - 1, 999])
+        foreach (var version in (int[])[-1, 12, 999])
         {
             var refusal = await Assert.ThrowsAnyAsync<BrokerException>(() => admin.FinalizeUpgradeAsync(new NodeId(1), version, default));
-            Assert.Contains($"cannot become {version}: it is {held}", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains($"cannot become {version}: it is 13", refusal.Message, StringComparison.Ordinal);
         }
     }
 

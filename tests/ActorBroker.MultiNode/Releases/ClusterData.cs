@@ -10,9 +10,7 @@ namespace ActorBroker.MultiNode.Releases;
 
 /// <summary>What a cluster's fixture holds: <see cref="ReleasedData"/>, and the data of connectors, tables, the object store, the trash
 /// and a backup.</summary>
-/// <param name="tool">The command line tool of the release that writes, for <see cref="FixtureCluster.RunAsync(string[], string[])"/>.
-/// </param>
-internal sealed class ClusterData(FixtureCluster cluster, string[] tool)
+internal sealed class ClusterData(FixtureCluster cluster)
 {
     private const string Schema = "\"long\"";
     private static readonly string[] Values = ["first", "second", "third"];
@@ -33,7 +31,7 @@ internal sealed class ClusterData(FixtureCluster cluster, string[] tool)
         new(2, WriteSourceAsync, VerifySourceAsync),
         new(4, WriteTieredAsync, async () => Assert.Equal(Values, await ValuesOfAsync("tiered"))),
         new(4, WriteTableAsync, VerifyTableAsync),
-        new(4, () => cluster.RunAsync(tool, "backup", "backup"), VerifyBackupAsync),
+        new(4, () => cluster.RunToolAsync("backup", "backup"), VerifyBackupAsync),
         Of(6, ReleasedData.WriteKeysAsync, ReleasedData.VerifyKeysAsync),
         new(7, WriteTrashAsync, VerifyTrashAsync),
         Of(8, ReleasedData.WriteHiddenAsync, ReleasedData.VerifyHiddenAsync),
@@ -41,10 +39,9 @@ internal sealed class ClusterData(FixtureCluster cluster, string[] tool)
         Of(7, ReleasedData.WriteErasuresAsync, ReleasedData.VerifyErasuresAsync),
     ];
 
-    /// <summary>Writes the parts that a format has, among these.</summary>
-    public async Task WriteAsync(int format, Range parts)
+    public async Task WriteAsync()
     {
-        foreach (var part in Parts[parts].Where(part => part.Format <= format)) await part.WriteAsync();
+        foreach (var part in Parts) await part.WriteAsync();
     }
 
     public async Task VerifyAsync(int format)
@@ -108,7 +105,8 @@ internal sealed class ClusterData(FixtureCluster cluster, string[] tool)
     {
         await SendAsync("sales", [Sale(5)]);
         await AwaitTableAsync(rows: 3);
-        Assert.Matches(@"(?m)^3,12$", await cluster.RunAsync(Tool.QueryCommand, "select count(*), sum(amount) from sales", "--format", "csv"));
+        var totals = await cluster.RunAsync(Tool.QueryCommand, "select count(*), sum(amount) from sales", "--format", "csv");
+        Assert.Matches("(?m)^3,12$", totals);
     }
 
     private Task AwaitTableAsync(int rows) => FixtureCluster.AwaitAsync(
@@ -131,7 +129,7 @@ internal sealed class ClusterData(FixtureCluster cluster, string[] tool)
         await Admin.AlterGroupOffsetsAsync("readers", new Dictionary<TopicPartition, Offset> { [new("mistake", 0)] = new(2) });
         await Admin.DeleteTopicAsync("mistake");
         await CreateAsync("shortened", Values, "segment.ms=500");
-        await cluster.RunAsync(tool, "topics", "alter", "shortened", "--config", "retention.ms=1");
+        await cluster.RunToolAsync("topics", "alter", "shortened", "--config", "retention.ms=1");
         await AwaitValuesAsync("shortened", []);
     }
 

@@ -8,12 +8,11 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Releases;
 
-/// <summary>Three node programs of any release, which keep all their files in one folder that can be moved.</summary>
-/// <remarks>Unlike <see cref="Cluster"/>, it sets only what the release knows. Linux only.</remarks>
+/// <summary>Three node programs that keep all their files in one folder, which can be moved.</summary>
+/// <remarks>Linux only.</remarks>
 internal sealed class FixtureCluster : IAsyncDisposable
 {
     public static readonly int[] Ids = [1, 2, 3];
-    public static readonly string CurrentNode = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
 
     /// <summary>A table holds absolute paths, and this one leads to the folder wherever it is unpacked.</summary>
     private const string PortableRoot = "/proc/self/cwd";
@@ -93,30 +92,28 @@ internal sealed class FixtureCluster : IAsyncDisposable
         }
     }
 
-    /// <param name="format">The newest format of the program, which tells the settings that it knows.</param>
-    public void Launch(int id, string program, int format = int.MaxValue)
+    public void Launch(int id, string program)
     {
         var (node, config) = (_nodes[id], Path.Combine(_scratch.Path, $"node-{id}.hocon"));
         File.WriteAllText(config, $$"""
             broker {
               node-id = {{id}}, data-dir = node-{{id}}, kafka.port = {{node.KafkaPort}}, http.port = {{node.HttpPort}}
               groups { offsets-retention = 3650d, offsets-partitions = 2 }
-              {{(format >= 1 ? "transactions.state-partitions = 2" : "")}}
-              {{(format >= 4 ? $"object-store.url = \"{PortableRoot}/bucket\", storage.retention-check-interval = 500ms" : "")}}
-              {{(format >= 7 ? "cluster.trash-retention = 3650d" : "")}}
+              transactions.state-partitions = 2, cluster.trash-retention = 3650d
+              object-store.url = "{{PortableRoot}}/bucket", storage.retention-check-interval = 500ms
             }
             akka.remote.dot-netty.tcp.port = {{node.AkkaPort}}
             akka.cluster.seed-nodes = [{{string.Join(", ", Ids.Select(seed => $"\"{AkkaAddressOf(seed)}\""))}}]
             """);
-        if (format >= 4) Directory.CreateDirectory(Path.Combine(Folder, "bucket"));
+        Directory.CreateDirectory(Path.Combine(Folder, "bucket"));
         node.Process.ProgramOverride = [program, "--config", config];
         node.Process.Start();
     }
 
     /// <summary>Starts these nodes, and waits until they serve clients.</summary>
-    public async Task StartAsync(string program, int[] ids, int format = int.MaxValue)
+    public async Task StartAsync(string program, params int[] ids)
     {
-        Array.ForEach(ids, id => Launch(id, program, format));
+        Array.ForEach(ids, id => Launch(id, program));
         foreach (var id in ids)
         {
             await AwaitAsync(() => Task.FromResult(IsReady(id)), $"node {id} serves clients");

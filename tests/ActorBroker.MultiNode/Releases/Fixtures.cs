@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 
 namespace ActorBroker.MultiNode.Releases;
 
@@ -31,6 +32,9 @@ internal static class Fixtures
         File.Delete(zip);
         ZipFile.CreateFromDirectory(folder, zip, CompressionLevel.SmallestSize, includeBaseDirectory: false);
     }
+
+    public static Dictionary<string, string> HashesOf(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+        .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))));
 
     private static string ThisFile([CallerFilePath] string path = "") => path;
 }

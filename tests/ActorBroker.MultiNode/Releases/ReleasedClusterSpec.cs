@@ -1,4 +1,4 @@
-using ActorBroker.MultiNode.Support;
+using ActorBroker.Versions;
 using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Releases;
@@ -13,6 +13,26 @@ public sealed class ReleasedClusterSpec(ITestOutputHelper output)
 
     public static TheoryData<string> Releases => [.. Fixtures.Named(Prefix)];
 
+    [Fact]
+    public async Task A_cluster_fixture_exists_for_the_current_version()
+    {
+        var name = $"{Prefix}{Fixtures.Version}.zip";
+        if (!Fixtures.IsRegenerating)
+        {
+            Assert.Contains(name, Fixtures.Named(Prefix));
+            return;
+        }
+
+        await FixtureCluster.RunAsync(output, async cluster =>
+        {
+            await cluster.StartAsync(NodePrograms.Current, FixtureCluster.Ids);
+            await cluster.AwaitVotersAsync();
+            await new ClusterData(cluster).WriteAsync();
+            await Task.WhenAll(FixtureCluster.Ids.Select(id => cluster.StopAsync(id)));
+            Fixtures.Store(cluster.Folder, name);
+        });
+    }
+
     [Theory]
     [MemberData(nameof(Releases))]
     public Task The_cluster_of_each_release_opens_whole(string fixture) => FixtureCluster.RunAsync(output, async cluster =>
@@ -20,31 +40,10 @@ public sealed class ReleasedClusterSpec(ITestOutputHelper output)
         cluster.Unpack(fixture);
         var format = cluster.FormatOf(1);
 
-        await cluster.StartAsync(FixtureCluster.CurrentNode, FixtureCluster.Ids);
+        await cluster.StartAsync(NodePrograms.Current, FixtureCluster.Ids);
 
-        await new ClusterData(cluster, Tool.Command).VerifyAsync(format);
-    });
-
-    [Fact]
-    public Task Write() => FixtureCluster.RunAsync(output, async cluster =>
-    {
-        var words = Environment.GetEnvironmentVariable("FIXTURE")!.Split(' ');
-        var (name, format, node, tool) = (words[0], int.Parse(words[1]), words[2], words[3]);
-        var data = new ClusterData(cluster, [tool]);
-        await cluster.StartAsync(words.Length > 4 ? words[4] : node, FixtureCluster.Ids, format);
-        await cluster.AwaitVotersAsync();
-        Assert.Equal(format, cluster.FormatOf(1));
-        await data.WriteAsync(format, ..2);
-        foreach (var id in words.Length > 4 ? FixtureCluster.Ids : [])
-        {
-            await cluster.StopAsync(id);
-            await cluster.StartAsync(node, [id], format);
-            await cluster.AwaitVotersAsync();
-        }
-
-        await data.WriteAsync(format, 2..);
-        await Task.WhenAll(FixtureCluster.Ids.Select(id => cluster.StopAsync(id)));
-        Assert.Equal(format, cluster.FormatOf(1));
-        Fixtures.Store(cluster.Folder, $"{Prefix}{name}.zip");
+        await new ClusterData(cluster).VerifyAsync(format);
+        Assert.Equal(format == BrokerRelease.Previous.Format ? format : BrokerRelease.Current.Format, cluster.FormatOf(1));
+        await cluster.RunToolAsync("doctor");
     });
 }

@@ -1,4 +1,4 @@
-using ActorBroker.MultiNode.Specs;
+using ActorBroker.MultiNode.Releases;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
@@ -8,8 +8,6 @@ namespace ActorBroker.MultiNode.Year;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class YearSpec(ITestOutputHelper output)
 {
-    private const string LastRelease = "89f73f31";
-
     [Fact]
     public Task An_ordinary_year_loses_no_record_and_raises_no_alarm() => Cluster.RunAsync(4, output, async cluster =>
     {
@@ -39,15 +37,11 @@ public sealed class YearSpec(ITestOutputHelper output)
         cluster.KeepsEvents = true;
         foreach (var node in cluster.Nodes)
         {
-            node.NodeProgram = RollbackSpec.ProgramOf(LastRelease);
+            node.NodeProgram = NodePrograms.LastRelease;
             node.Config = features.ConfigOf(node);
             node.Seeds = [.. OrdinaryEvents.Members.Select(id => cluster[id].AkkaAddress)];
         }
 
-        await cluster.StartAsync(OrdinaryEvents.Members);
-        await cluster.AwaitAllAsync(RollingUpgradeSpec.HasThreeVotersAsync, "the votes are with all nodes");
-        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "orders");
-        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "payments");
-        await features.BeginAsync();
+        await RollingUpgradeSpec.FoundAsync(cluster, features, OrdinaryEvents.Members);
     }
 }

@@ -38,9 +38,9 @@ public sealed class ManualTests
     [Fact]
     public void Only_the_upgrade_notes_name_old_releases()
     {
-        var names = BrokerRelease.All.Where(release => release != BrokerRelease.Current).Select(release => Regex.Escape(release.Name));
-        var commits = Regex.Match(Repository.Read(".ci/environment").Text, @"(?m)^releases=\((.+)\)").Groups[1].Value.Split(' ');
-        var oldRelease = new Regex($@"(?<![\d.])({string.Join('|', names.Concat(commits))})(?!\.?\d)");
+        string[] names = [@"1\.[0-4]\.0", Regex.Escape(BrokerRelease.Previous.Name)];
+        var commit = Regex.Match(Repository.Read(".ci/environment").Text, @"(?m)^last_release=(\w+)").Groups[1].Value;
+        var oldRelease = new Regex($@"(?<![\d.])({string.Join('|', names.Append(commit))})(?!\.?\d)");
 
         Assert.Matches(oldRelease, Repository.Read(UpgradeNotes).Text);
         AssertEach(

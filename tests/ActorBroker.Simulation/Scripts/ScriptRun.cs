@@ -98,7 +98,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         check.Upgrades.AddTo(verbs);
         new FileSteps(run, faults).AddTo(verbs);
         new OperatorSteps(run).AddTo(verbs);
-        verbs.Add("cluster NODES [tiered=all] [release=previous|1.4.0] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]",
+        verbs.Add("cluster NODES [tiered=all] [release=previous|older] [budget=unlimited] [bug=NAME] [SETTING=VALUE…]",
             step => step == first
                 ? run.RequireAsync("", "the first start", ClusterCheck.RecoveryMax, run.Cluster.AwaitReadyAsync)
                 : throw step.Invalid("a script has one cluster"));

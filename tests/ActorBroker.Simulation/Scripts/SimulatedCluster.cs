@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Simulation.Network;
+using ActorBroker.Simulation.Steps;
 using ActorBroker.Simulation.Workload;
 using ActorBroker.Simulation.World;
 using ActorBroker.Versions;
@@ -69,12 +70,12 @@ internal sealed class SimulatedCluster
     public Dictionary<TopicPartition, PartitionImage> Partitions => Image.Topics.Values
         .SelectMany(topic => topic.Partitions, (topic, each) => (new TopicPartition(topic.Name, each.Number), each)).ToDictionary();
 
-    /// <summary>In stored scripts, <c>previous</c> means 1.3.0.</summary>
     public static BrokerRelease ReleaseOf(Step step) => step.Text("release") switch
     {
         null => BrokerRelease.Current,
-        "previous" => BrokerRelease.OldestRollbackTarget,
-        var name => BrokerRelease.All.FirstOrDefault(release => release.Name == name) ?? throw step.Invalid($"there is no release {name}"),
+        "previous" => BrokerRelease.Previous,
+        "older" => UpgradeSteps.Older,
+        var name => throw step.Invalid($"there is no release {name}: use previous or older"),
     };
 
     /// <summary>Waits until the cluster can survive the loss of a node.</summary>

@@ -7,27 +7,39 @@ using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Steps;
 
-/// <summary>Upgrades, rollbacks and finalization, and the check that each directory's format agrees with the cluster's version.</summary>
+/// <summary>Upgrades, migrations, rollbacks and finalization, and the check that each directory's format agrees with the cluster's
+/// version.</summary>
 internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
 {
+    /// <summary>This code with the numbers of a release that is too old for a rolling upgrade. The fixtures have its real files.</summary>
+    public static readonly BrokerRelease Older = new("older", BrokerRelease.Previous.Version - 1, BrokerRelease.Previous.Format - 1);
+
     private bool _wasRequested, _wasAcknowledged;
 
     private Node[] Nodes => run.Cluster.Nodes;
 
     public void AddTo(Verbs verbs)
     {
-        verbs.AddForNodes("install NODES [release=previous|1.4.0]", (node, step) =>
+        verbs.AddForNodes("install NODES [release=previous|older]", (node, step) =>
         {
             faults.Kill(node);
             node.Release = SimulatedCluster.ReleaseOf(step);
         });
         verbs.Add("finalize", _ => FinalizeAsync());
-        verbs.Add("interrupt-finalize NODES CALLS", InterruptAsync);
+        verbs.Add("interrupt-finalize NODES CALLS", step => InterruptAsync(step, FinalizeAsync));
+        verbs.Add("interrupt-start NODES CALLS", step => InterruptAsync(step, StartAllAsync));
+        verbs.Add("expect-refusal NODES", ExpectRefusalAsync);
     }
 
     /// <summary>Call it when all faults have ended. A node that was rolled back too late is upgraded again, as its error advises.</summary>
     public async Task CheckAsync()
     {
+        if (run.Cluster.FirstRelease == Older)
+        {
+            await CheckMigrationAsync();
+            return;
+        }
+
         if (_wasRequested)
         {
             // A finalization whose outcome was unknown is decided once all nodes have registered or were refused.
@@ -66,6 +78,33 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
 
     private void Report(string text) => run.Report(SymptomKind.Wrong, "", text);
 
+    private async Task CheckMigrationAsync()
+    {
+        await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => Nodes.All(IsServing));
+        foreach (var node in Nodes.Where(node => !IsFinalized(node) || !IsRaised(node))) Report($"node {node.Id} is not migrated");
+    }
+
+    /// <summary>Leaves the nodes stopped.</summary>
+    private async Task ExpectRefusalAsync(Step step)
+    {
+        var refusing = run.NodesOf(step);
+        await run.UntilAsync(run.World.Now + TimeSpan.FromMinutes(1), () => refusing.All(node => node.Refusal is not null));
+        foreach (var node in refusing)
+        {
+            if (node.Refusal?.Contains("older release", StringComparison.Ordinal) != true) Report($"node {node.Id} accepts older peers");
+            faults.Kill(node);
+            node.Refusal = null;
+        }
+
+        if (Nodes.Any(IsFinalized)) Report("the nodes of the older release are locked out");
+    }
+
+    private Task StartAllAsync()
+    {
+        Array.ForEach(Nodes, faults.Start);
+        return run.PauseAsync(4);
+    }
+
     private async Task FinalizeAsync()
     {
         _wasRequested = true;
@@ -75,13 +114,12 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
                 run.Cluster.Admin.FinalizeUpgradeAsync(asked.Id, BrokerRelease.Current.Version, default)) is null;
     }
 
-    /// <summary>Finalizes, and cuts the power of these nodes after they have made this many changes to their disks, or else at the end.
-    /// </summary>
-    private async Task InterruptAsync(Step step)
+    /// <summary>Cuts the power of these nodes after they have made this many changes to their disks, or else at the end.</summary>
+    private async Task InterruptAsync(Step step, Func<Task> act)
     {
         var (victims, left, isCut) = (run.NodesOf(step), (int)step.Number(1), false);
         Array.ForEach(victims, node => node.Disk.Fails = Fails);
-        await FinalizeAsync();
+        await act();
         await run.PauseAsync(0.5);
         Cut();
 

@@ -154,7 +154,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             };
             Disk.CreateFolder(DataFolder);
             Disk.FlushFolder("/");
-            storage.TakeOver();
+            storage.Prepare();
+            Migration.DataMigration.Run(storage);
             storage.Bucket.Cache.Clear();
         }
         catch (Exception failure) when (failure is LogIOException or NodeStartException)

@@ -31,7 +31,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.NotEqual(Guid.Empty, id);
         Assert.Equal(id, Claim(1));
         Assert.Contains("node.id=1", File.ReadAllLines(Identity));
-        Assert.Contains("format=6", File.ReadAllLines(Identity));
+        Assert.Contains("format=9", File.ReadAllLines(Identity));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class DataFolderTests : IDisposable
         File.WriteAllText(Identity, "node.id=1\nfolder.id=0f8fad5b-d9cb-469f-a165-70867728950e\n");
 
         Assert.Equal(new Guid("0f8fad5b-d9cb-469f-a165-70867728950e"), Claim(1));
-        Assert.Contains("format=6", File.ReadAllLines(Identity));
+        Assert.Contains("format=9", File.ReadAllLines(Identity));
     }
 
     [Fact]
@@ -50,15 +50,14 @@ public sealed class DataFolderTests : IDisposable
         File.WriteAllText(Identity, Content);
 
         Assert.Contains(
-            "written by a newer version of the broker (format 999; this one reads up to 8)", Refusal(1), StringComparison.Ordinal);
+            "written by a newer version of the broker (format 999; this one reads up to 9)", Refusal(1), StringComparison.Ordinal);
         Assert.Equal(Content, File.ReadAllText(Identity));
     }
 
     [Theory]
-    [InlineData(0, 6)]
-    [InlineData(11, 6)]
-    [InlineData(12, 7)]
+    [InlineData(0, 8)]
     [InlineData(13, 8)]
+    [InlineData(14, 9)]
     public void The_format_follows_the_cluster_version_and_never_decreases(int clusterVersion, int format)
     {
         foreach (var version in new[] { clusterVersion, 0 })

@@ -3,6 +3,7 @@ using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -18,13 +19,24 @@ internal sealed class NodeRegistration(
     private readonly NodeAdmission _admission = new(context.Peers, () => context.Now);
     private readonly HashSet<Messages.NodeId> _refusedBy = [];
     private TimeSpan _nextVerification;
+    private bool _hasRefused;
 
     public bool IsComplete { get; private set; }
 
+    private Address[] OlderPeers => [.. context.Peers.OlderThan(context.Settings.PeerVersionMin)];
+
     public void Advance()
     {
-        if (IsComplete || replica.IsRepairing)
+        if (IsComplete || _hasRefused || replica.IsRepairing)
         {
+            return;
+        }
+
+        // A node with data first waits, because the older peer may be one that the metadata leader is about to refuse.
+        var isReminderDue = _admission.IsReminderDue();
+        if ((isReminderDue || replica.Log is null) && OlderPeers is [_, ..] older)
+        {
+            Refuse(UpgradeRule.OlderPeers(older, isMigrated: context.Settings.PeerVersionMin == context.Settings.Release.Version));
             return;
         }
 
@@ -33,7 +45,7 @@ internal sealed class NodeRegistration(
             SendToAll(Request());
         }
 
-        if (_admission.IsReminderDue())
+        if (isReminderDue)
         {
             context.Log.Warning("Node {0} is not ready: {1}", context.Id, WhyWaiting());
         }
@@ -186,8 +198,16 @@ internal sealed class NodeRegistration(
     public void CompleteIfCaughtUp()
     {
         var image = replica.Image;
-        if (!IsComplete && _admission.MayServe && image.Version >= _admission.Version && image.Nodes.ContainsKey(context.Id)
-            && replica.ContinuesPublishedHistory())
+        if (IsComplete || _hasRefused || !_admission.IsAccepted || image.Version < _admission.Version)
+        {
+            return;
+        }
+
+        if (image.ClusterVersion < context.Settings.Release.OldestPeer.Version)
+        {
+            Refuse(UpgradeRule.NotFinalized);
+        }
+        else if (_admission.MayServe && image.Nodes.ContainsKey(context.Id) && replica.ContinuesPublishedHistory())
         {
             IsComplete = true;
             onComplete(image);
@@ -233,9 +253,16 @@ internal sealed class NodeRegistration(
 
     private void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
 
+    /// <summary>Ends the start because of the cluster's release.</summary>
+    private void Refuse(string reason)
+    {
+        _hasRefused = true;
+        Fail(reason);
+    }
+
     private void SendToAll(RegisterNode request)
     {
-        foreach (var other in context.Peers.OtherMembers)
+        foreach (var other in context.Peers.OtherMembers.Except(OlderPeers))
         {
             context.Links.At(other).Tell(request, context.Self);
         }

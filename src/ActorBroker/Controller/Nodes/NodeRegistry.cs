@@ -388,7 +388,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 ? $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder"
             : command.EventsVersion < image.ClusterVersion
                 ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it to "
-                    + $"{BrokerRelease.Introducing(image.ClusterVersion).Name} or later. A finalized upgrade cannot be rolled back"
+                    + $"{leadership.Settings.Release.RequiredBy(image.ClusterVersion).Name} or later. "
+                    + "A finalized upgrade cannot be rolled back"
             : known is null ? TieredStorageRules.ValidateNodeJoin(leadership.Settings, image)
             : IsSuperseded(command, known) ? WhyNotReturn(command, known)
             : _clones.WhyRefused(command, known);

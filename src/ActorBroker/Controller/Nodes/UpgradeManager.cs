@@ -19,24 +19,32 @@ internal sealed class UpgradeManager(IMetadataLeader leader)
 {
     private ClusterImage Image => leader.ProposedState.Image;
 
+    /// <summary>This program cannot write the formats of an older cluster, so it does not wait for nodes that are offline. But a node
+    /// that has joined such a cluster with an empty directory must not lock out the nodes that run it.</summary>
+    private bool MayFinalizeMigration =>
+        leader.Settings.PeerVersionMin == leader.Settings.Release.Version || !leader.Peers.OlderThan(leader.Settings.Release.Version).Any();
+
+    private bool MayFinalizeAutomatically => leader.Settings is { Cluster.AutoFinalize: true, Release.Version: var version }
+        && Image.ClusterVersion < version && NodesOf(Image).All(node => VersionOf(node) >= version && leader.IsResponsive(node.Id));
+
     /// <summary>Names the nodes that may lack a version; null if there are none.</summary>
     /// <param name="versionOf">Returns null if a node's version is unknown.</param>
     public static string? FindObstacles(ClusterImage image, int version, Func<NodeImage, int?> versionOf)
     {
-        var release = BrokerRelease.Introducing(version).Name;
+        var release = BrokerRelease.Current.RequiredBy(version).Name;
         string[] obstacles = [.. NodesOf(image).Where(node => !(versionOf(node) >= version)).Select(node => versionOf(node) is null
             ? $"node {node.Id} is offline, so its release is unknown: start it with {release} or later, or decommission it"
             : $"node {node.Id} runs an older release: upgrade it to {release} or later")];
         return obstacles.Length > 0 ? string.Join("; ", obstacles) : null;
     }
 
-    /// <summary>Raises the version as far as it goes without an operator.</summary>
+    /// <summary>Finalizes the upgrades that need no operator.</summary>
     public void Advance()
     {
-        var version = (leader.Settings.Cluster.AutoFinalize ? leader.Settings.Release : BrokerRelease.OldestRollbackTarget).Version;
-        if (Image.ClusterVersion < version && NodesOf(Image).All(node => VersionOf(node) >= version && leader.IsResponsive(node.Id)))
+        var release = leader.Settings.Release;
+        if (Image.ClusterVersion < release.OldestPeer.Version ? MayFinalizeMigration : MayFinalizeAutomatically)
         {
-            Raise(version, done: null);
+            Raise(release.Version, done: null);
         }
     }
 
@@ -80,8 +88,7 @@ internal sealed class UpgradeManager(IMetadataLeader leader)
     {
         if (isCommitted)
         {
-            leader.Log.Info(
-                "The upgrade to {0} is finalized: earlier releases are refused from now on", BrokerRelease.Introducing(version).Name);
+            leader.Log.Info("The upgrade to {0} is finalized: earlier releases are refused from now on", leader.Settings.Release.Name);
         }
 
         done?.Invoke(isCommitted);

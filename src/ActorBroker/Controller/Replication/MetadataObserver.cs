@@ -92,7 +92,7 @@ internal sealed class MetadataObserver
         if (image.Version > before.Version)
         {
             // New features wait until the controller runs again, and has raised the format of the data directory.
-            var versionMax = BrokerRelease.RequiredBy(before.ClusterVersion).Version;
+            var versionMax = BrokerRelease.Current.RequiredBy(before.ClusterVersion).Version;
             _published.Mark = new HistoryMark(image.ClusterId, image.Version, epoch, _published.Mark?.ProducerIdsEnd ?? 0);
             _published.Publish(image with { ClusterVersion = Math.Min(image.ClusterVersion, versionMax) });
             _applied(before, events);

@@ -17,20 +17,20 @@ internal static class UpgradeConfigs
     private static NodeSetting[] OfThisNode(NodeServices self)
     {
         var image = self.Metadata.Current;
-        var oldest = BrokerRelease.RequiredBy(image.ClusterVersion);
-        var unknown = BrokerRelease.All.Where(release => release.Version > oldest.Version).SelectMany(release => release.NewSettings);
+        var oldest = BrokerRelease.Current.RequiredBy(image.ClusterVersion);
+        var isFinalized = oldest == BrokerRelease.Current;
         return
         [
             Text(UpgradeNames.NodeRelease, [ProgramName], "The release that the node runs."),
             StaticNodeConfigs.Int(
                 UpgradeNames.NodeVersion, BrokerRelease.Current.Version, "The highest metadata version that the node can read."),
             StaticNodeConfigs.Int(UpgradeNames.ClusterVersion, image.ClusterVersion, "The metadata version that decides what is written."),
-            Text(UpgradeNames.RollbackRelease, oldest == BrokerRelease.Current ? [] : [oldest.Name],
+            Text(UpgradeNames.RollbackRelease, isFinalized ? [] : [oldest.Name],
                 "The release to which nodes can return; empty once the upgrade is finalized."),
             Text(UpgradeNames.OldestRelease, [oldest.Name], "The oldest release to which nodes can return, also after finalization."),
             Text(UpgradeNames.WaitingFeatures, ClusterFeature.All.Where(each => !image.Supports(each)).Select(each => each.Name),
                 "The features that begin when the upgrade is finalized."),
-            Text(UpgradeNames.NewSettings, unknown.Intersect(self.Settings.NewSettings),
+            Text(UpgradeNames.NewSettings, isFinalized ? [] : self.Settings.NewSettings.Distinct(),
                 "The settings to remove from this node's configuration before a rollback."),
         ];
     }

@@ -1,59 +1,62 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using ActorBroker.MultiNode.Conducting;
+using ActorBroker.Client;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
-namespace ActorBroker.MultiNode.Specs;
+namespace ActorBroker.MultiNode.Releases;
 
-/// <summary>Three node programs go from a real earlier release to this version, back, and forward again, and the upgrade is
-/// finalized.</summary>
+/// <summary>Three node programs go from the last release to this version, back, and forward again, and the upgrade is finalized.
+/// </summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class RollbackSpec(ITestOutputHelper output)
+public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 {
-    private static readonly string Current = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
+    private static readonly string Current = NodePrograms.Current;
 
     [Fact]
     [Trait(Tier.Name, Tier.Gate)]
-    public Task Nodes_return_to_1_4_0_with_all_data_until_the_finalization() => RunAsync("89f73f31", async upgrade =>
+    public Task Nodes_return_to_the_last_release_with_all_data_until_the_finalization() => RunAsync(async upgrade =>
     {
         var cluster = upgrade.Cluster;
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
         Assert.Matches("node 2 runs an older.*node 3 runs an older", await Tool.RunAsync(cluster[2], "cluster upgrade finalize", 1));
-        Assert.Matches(@"(?s)2 +1\.4\.0.*any node can return to 1\.4\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
+        Assert.Matches(@"(?s)2 +1\.5\.0.*any node can return to 1\.5\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
         await upgrade.CompleteAsync();
-        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "mistake");
+        await CreateTopicAsync(cluster[1], "mistake");
         await Tool.RunAsync(cluster[1], "topics delete mistake");
         await upgrade.RollBackAsync();
         Assert.Contains("mistake", await Tool.RunAsync(cluster[2], "trash list"), StringComparison.Ordinal);
-        Assert.Matches(@"upgrade to 1\.4\.0 was already finalized", await Tool.RunAsync(cluster[2], "cluster upgrade finalize"));
-        Assert.Matches(@"(?s)1 +1\.4\.0.*any node can run 1\.4\.0 or", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
+        Assert.Matches(@"upgrade to 1\.5\.0 was already finalized", await Tool.RunAsync(cluster[2], "cluster upgrade finalize"));
+        Assert.Matches(@"(?s)1 +1\.5\.0.*any node can run 1\.5\.0 or", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
         await upgrade.RepeatAndFinalizeAsync();
         await AssertLockedOutAsync(cluster[3], upgrade.Previous);
     });
 
-    [Fact]
-    public Task Nodes_return_to_1_3_0_with_all_data_until_the_finalization() => RunAsync("8ebbf0d1", async upgrade =>
+    /// <summary>Founds the cluster, with the topics that the loads need.</summary>
+    internal static async Task FoundAsync(Cluster cluster, FeatureLoad features, params int[] ids)
     {
-        var cluster = upgrade.Cluster;
-        await upgrade.ReplaceAsync(1, Current, isKilled: false);
-        Assert.Matches("node 2 runs an older.*node 3 runs an older", await Tool.RunAsync(cluster[2], "cluster upgrade finalize", 1));
-        Assert.Matches(@"(?s)2 +1\.3\.0.*any node can return to 1\.3\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
-        await upgrade.CompleteAsync();
-        await upgrade.RollBackAsync();
-        await upgrade.RepeatAndFinalizeAsync();
-        await AssertLockedOutAsync(cluster[3], upgrade.Previous);
-    });
+        await cluster.StartAsync(ids);
+        await cluster.AwaitAllAsync(HasThreeVotersAsync, "the votes are with all nodes");
+        await CreateTopicAsync(cluster[1], "orders");
+        await CreateTopicAsync(cluster[1], "payments");
+        await features.BeginAsync();
+    }
 
-    internal static string ProgramOf(string commit) =>
-        Environment.GetEnvironmentVariable(RollingUpgradeSpec.EarlierNode)?.Split(Path.PathSeparator)
-            .FirstOrDefault(path => path.Contains(commit, StringComparison.Ordinal))
-        ?? throw new MultiNodeException($"there is no node of commit {commit}: run .ci/upgrade, which builds one");
-
-    private Task RunAsync(string commit, Func<Upgrade, Task> steps) => Cluster.RunAsync(3, output, async cluster =>
+    internal static async Task<bool> HasThreeVotersAsync(ClusterNode node)
     {
-        var previous = ProgramOf(commit);
+        using var admin = node.Admin();
+        return (await admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3;
+    }
+
+    private static async Task CreateTopicAsync(ClusterNode node, string name)
+    {
+        using var admin = node.Admin();
+        await admin.CreateTopicAsync(new NewTopic(name, ReplicatedLoad.Partitions, ReplicationFactor: 3), timeout: Cluster.TimeLimit);
+    }
+
+    private Task RunAsync(Func<Upgrade, Task> steps) => Cluster.RunAsync(3, output, async cluster =>
+    {
+        var previous = NodePrograms.LastRelease;
         cluster.KeepsEvents = true;
         await using var features = new FeatureLoad(cluster);
         foreach (var node in cluster.Nodes)
@@ -61,11 +64,7 @@ public sealed class RollbackSpec(ITestOutputHelper output)
             (node.NodeProgram, node.Config) = (previous, features.ConfigOf(node));
         }
 
-        await cluster.StartAsync();
-        await cluster.AwaitAllAsync(RollingUpgradeSpec.HasThreeVotersAsync, "the votes are with all nodes");
-        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "orders");
-        await RollingUpgradeSpec.CreateTopicAsync(cluster[1], "payments");
-        await features.BeginAsync();
+        await FoundAsync(cluster, features);
         await using var load = await ReplicatedLoad.StartAsync(cluster, output);
         await steps(new Upgrade(cluster, previous, features, load));
     });
@@ -81,17 +80,14 @@ public sealed class RollbackSpec(ITestOutputHelper output)
     private static async Task AssertLockedOutAsync(ClusterNode node, string previous)
     {
         await node.Process.KillAsync();
-        var before = Hashes();
+        var before = Fixtures.HashesOf(node.DataFolder);
 
         node.NodeProgram = previous;
         node.Launch();
 
         Assert.Equal(1, await node.Process.EndAsync(Cluster.TimeLimit));
-        Assert.Contains("was written by a newer version of the broker (format 8", node.Process.Tail(), StringComparison.Ordinal);
-        Assert.Equal(before, Hashes());
-
-        Dictionary<string, string> Hashes() => Directory.GetFiles(node.DataFolder, "*", SearchOption.AllDirectories)
-            .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))));
+        Assert.Contains("was written by a newer version of the broker (format 9", node.Process.Tail(), StringComparison.Ordinal);
+        Assert.Equal(before, Fixtures.HashesOf(node.DataFolder));
     }
 
     private sealed record Upgrade(Cluster Cluster, string Previous, FeatureLoad Features, ReplicatedLoad Load)
