@@ -11,6 +11,7 @@ using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Messages.Door;
+using ActorBroker.Migration;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Replication;
@@ -398,7 +399,8 @@ public sealed class BrokerNode : IAsyncDisposable
     {
         try
         {
-            storage.TakeOver();
+            storage.Prepare();
+            DataMigration.Run(storage);
             bucket.Cache.Clear();
         }
         catch (LogIOException cause)

@@ -116,8 +116,9 @@ internal sealed class ClusterRescue : IDisposable
         MetadataStore? store = null;
         try
         {
-            var storage = new NodeStorage(files, data.Path, TimeProvider.System);
-            storage.TakeOver();
+            var storage = new NodeStorage(files, data.Path, TimeProvider.System) { Identity = data.Identity };
+            storage.Prepare();
+            Migration.DataMigration.Run(storage);
             states = HardStates.Open(storage);
             if (states.Find(NodeStorage.MetadataId) is not [.., var last])
             {

@@ -129,7 +129,7 @@ internal sealed class HardStates : IDisposable
 
     /// <summary>A copy of an actor's events, from its last complete state on.</summary>
     public IReadOnlyList<StateEvent> Find(string id) =>
-        !_states.TryGetValue(KeyOf(id), out var state) ? LegacyStateFile.Read(_storage, id) : state[0].Id == id ? [.. state] : [];
+        _states.TryGetValue(KeyOf(id), out var state) && state[0].Id == id ? [.. state] : [];
 
     /// <summary>Makes events durable, with one flush per copy for all. After a failure none of them counts.</summary>
     public void Write(IReadOnlyCollection<StateEvent> events)
@@ -139,10 +139,8 @@ internal sealed class HardStates : IDisposable
             Compact();
         }
 
-        var legacyEvents = events.Where(each => !each.IsSnapshot && !_states.ContainsKey(KeyOf(each.Id)))
-            .SelectMany(each => LegacyStateFile.Read(_storage, each.Id));
         using var buffer = new MemoryStream();
-        var placed = HardStatesFile.Append(buffer, [.. legacyEvents, .. events], _end, write: _end, _generation);
+        var placed = HardStatesFile.Append(buffer, events, _end, write: _end, _generation);
         try
         {
             // Both writes come first, so that a journaling file system can commit them together.
@@ -252,12 +250,6 @@ internal sealed class HardStates : IDisposable
         try
         {
             Array.ForEach(paths, path => files.Rename(path + ".new", path));
-            if (files.FileExists(StoredHardStates.SetAsidePathIn(_storage)))
-            {
-                files.FlushFolder(_storage.MetadataFolder);
-                files.DeleteFile(StoredHardStates.SetAsidePathIn(_storage));
-            }
-
             files.FlushFolder(_storage.MetadataFolder);
             Array.ForEach(paths, path => _copies.Add(files.Open(path)));
         }

@@ -19,17 +19,15 @@ namespace ActorBroker.Replication;
 /// <remarks>Each compaction begins a generation. An event's checksum is the CRC-32C of what follows it, mixed with the generation and the
 /// position, so an event that a misdirected write has put elsewhere is invalid. The mix is linear: damage to the last 16 bytes of
 /// such an event can cancel it. So an event after a gap needs further evidence of its position. If it has taken exactly the place of
-/// another event, only the other copy shows the damage. "ABSTATE2" has no generation and a plain CRC.</remarks>
+/// another event, only the other copy shows the damage. Generation 0 has a plain CRC.</remarks>
 internal sealed class HardStatesFile
 {
     public const int HeaderBytes = 28;
 
-    private const int LegacyHeaderBytes = 20;
     private const int FrameBytes = 16;
     private const int BodyBytesMin = 17;
     private const int BodyBytesMax = 16 * ByteSizes.MiB;
     private static ReadOnlySpan<byte> Magic => "ABSTATE3"u8;
-    private static ReadOnlySpan<byte> LegacyMagic => "ABSTATE2"u8;
 
     private HardStatesFile(List<StateEvent> events, long damagedAt, long possiblyStaleBefore, long end) =>
         (Events, DamagedAt, PossiblyStaleBefore, End) = (events, damagedAt, possiblyStaleBefore, end);
@@ -46,8 +44,10 @@ internal sealed class HardStatesFile
     /// <summary>The position after the last readable event.</summary>
     public long End { get; }
 
-    /// <summary>The highest generation among the copies; 0 for "ABSTATE2".</summary>
+    /// <summary>The highest generation among the copies.</summary>
     public long Generation { get; private set; }
+
+    public static bool HasIntactHeader(ReadOnlySpan<byte> bytes) => Header.Of(bytes) is not null;
 
     /// <summary>Reads all valid events; never throws.</summary>
     /// <param name="second">Another copy of the file. Each event is taken from the copy in which it is intact.</param>
@@ -60,6 +60,11 @@ internal sealed class HardStatesFile
         read.Generation = Math.Max(one?.Generation ?? 0, other?.Generation ?? 0);
         return read;
     }
+
+    /// <summary>Reads the events of a file that has another header, and no generations.</summary>
+    /// <param name="baseEnd">Null if that header is damaged.</param>
+    public static HardStatesFile ReadWithoutGenerations(ReadOnlySpan<byte> bytes, int headerBytes, long? baseEnd) =>
+        Merge(bytes, [], baseEnd is { } end ? new Header(end, Generation: 0) : null, headerBytes);
 
     /// <summary>Encodes a compacted file.</summary>
     /// <returns>The bytes, and the events with their positions in them.</returns>
@@ -101,13 +106,13 @@ internal sealed class HardStatesFile
         return read.DamagedAt >= 0 && newer.Length == header.BaseEnd && Read(older) is { DamagedAt: < 0 } intact ? intact : read;
     }
 
-    private static HardStatesFile Merge(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Header? header)
+    private static HardStatesFile Merge(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Header? header, int headerBytes = HeaderBytes)
     {
         var events = new List<StateEvent>();
         var gaps = new List<long>();
-        var (baseEnd, generation) = header ?? new Header(LegacyHeaderBytes, 0);
+        var (baseEnd, generation) = header ?? new Header(headerBytes, Generation: 0);
         var length = Math.Max(first.Length, second.Length);
-        var at = Math.Min(generation == 0 ? LegacyHeaderBytes : HeaderBytes, length);
+        var at = Math.Min(headerBytes, length);
         var (durableEnd, end) = (baseEnd, at);
         while (at < length)
         {
@@ -230,16 +235,12 @@ internal sealed class HardStatesFile
         /// <returns>Null if it is missing or damaged.</returns>
         public static Header? Of(ReadOnlySpan<byte> bytes)
         {
-            var crcAt = (bytes.StartsWith(Magic) ? HeaderBytes : LegacyHeaderBytes) - sizeof(uint);
-            if (bytes.Length < crcAt + sizeof(uint) || !(bytes.StartsWith(Magic) || bytes.StartsWith(LegacyMagic))
-                || Crc32C.Of(bytes[..crcAt]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[crcAt..]))
-            {
-                return null;
-            }
-
-            return new Header(
-                BinaryPrimitives.ReadInt64LittleEndian(bytes[Magic.Length..]),
-                bytes.StartsWith(Magic) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]) : 0);
+            const int CrcAt = HeaderBytes - sizeof(uint);
+            var isIntact = bytes.Length >= HeaderBytes && bytes.StartsWith(Magic)
+                && Crc32C.Of(bytes[..CrcAt]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes[CrcAt..]);
+            return isIntact
+                ? new(BinaryPrimitives.ReadInt64LittleEndian(bytes[Magic.Length..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]))
+                : null;
         }
     }
 }

@@ -12,38 +12,19 @@ internal sealed class StoredHardStates
 
     private readonly NodeStorage _storage;
 
-    private StoredHardStates(NodeStorage storage)
+    private StoredHardStates(NodeStorage storage, HardStatesFile? content)
     {
         _storage = storage;
-        var (first, second) = (storage.Files.ReadAll(HardStates.PathIn(storage)), storage.Files.ReadAll(HardStates.CopyPathIn(storage)));
-        var setAside = storage.Files.ReadAll(SetAsidePathIn(storage)) is { } bytes ? HardStatesFile.Read(bytes) : null;
-        var content = (first ?? second) is null ? setAside : HardStatesFile.Read(first, second);
         if (content is null)
         {
             return;
         }
 
         (States, Generation, End) = (StatesOf(content.Events), content.Generation, content.End);
-        IsTorn = content.End < Math.Max(first?.Length ?? 0, second?.Length ?? 0);
-        NeedsRewrite = !first.AsSpan().SequenceEqual(second) || content.DamagedAt >= 0 || content.End != first?.Length
-            || setAside is not null;
         if (content.DamagedAt >= 0)
         {
-            Damage = new HardStatesDamage(HardStates.PathIn(storage), content.DamagedAt);
             MarkLost(content);
         }
-        else if (NeedsRewrite)
-        {
-            Damage = DamageOf(first, HardStates.PathIn(storage)) ?? DamageOf(second, HardStates.CopyPathIn(storage));
-        }
-
-        if (setAside is not null)
-        {
-            Damage ??= new HardStatesDamage(SetAsidePathIn(storage), setAside.DamagedAt);
-            MarkLost(setAside);
-        }
-
-        Damage = Damage is null ? null : Damage with { LostStates = States.Values.Count(state => state[^1].Manifest == LostManifest) };
     }
 
     /// <summary>Each actor's events from its last complete state on, by <see cref="KeyOf"/>.</summary>
@@ -55,17 +36,43 @@ internal sealed class StoredHardStates
     public long End { get; }
 
     /// <summary>The copies differ or are incomplete, which a crash explains unless there is <see cref="Damage"/>.</summary>
-    public bool NeedsRewrite { get; }
+    public bool NeedsRewrite { get; private set; }
 
     /// <summary>The files end inside an event. That is an interrupted write, or the place where both were cut off.</summary>
-    public bool IsTorn { get; }
+    public bool IsTorn { get; private set; }
 
-    public HardStatesDamage? Damage { get; }
+    public HardStatesDamage? Damage { get; private set; }
 
-    public static StoredHardStates Read(NodeStorage storage) => new(storage);
+    public static StoredHardStates Read(NodeStorage storage)
+    {
+        var (first, second) = (storage.Files.ReadAll(HardStates.PathIn(storage)), storage.Files.ReadAll(HardStates.CopyPathIn(storage)));
+        if ((first ?? second) is null)
+        {
+            return new(storage, content: null);
+        }
 
-    /// <summary>Releases up to 1.2.0 renamed a damaged file to this, and waited for an operator.</summary>
-    public static string SetAsidePathIn(NodeStorage storage) => HardStates.PathIn(storage) + ".damaged";
+        var content = HardStatesFile.Read(first, second);
+        var stored = new StoredHardStates(storage, content)
+        {
+            IsTorn = content.End < Math.Max(first?.Length ?? 0, second?.Length ?? 0),
+            NeedsRewrite = !first.AsSpan().SequenceEqual(second) || content.DamagedAt >= 0 || content.End != first?.Length,
+        };
+        if (stored.NeedsRewrite)
+        {
+            var damage = content.DamagedAt >= 0
+                ? new HardStatesDamage(HardStates.PathIn(storage), content.DamagedAt)
+                : DamageOf(first, HardStates.PathIn(storage)) ?? DamageOf(second, HardStates.CopyPathIn(storage));
+            var lost = stored.States.Values.Count(state => state[^1].Manifest == LostManifest);
+            stored.Damage = damage is null ? null : damage with { LostStates = lost };
+        }
+
+        return stored;
+    }
+
+    /// <summary>The states in a file that the caller has read.</summary>
+    public static StoredHardStates Of(NodeStorage storage, HardStatesFile content) => new(storage, content);
+
+    public static StateEvent LostStateOf(string id) => new(id, SequenceNr: 1, IsSnapshot: true, SerializerId: 0, LostManifest, []);
 
     /// <summary>One key per folder: if two topics have used it, the later one wins.</summary>
     public static string KeyOf(string id) => id.LastIndexOf(NodeStorage.TopicMark) is > 0 and var end ? id[..end] : id;
@@ -100,7 +107,7 @@ internal sealed class StoredHardStates
         copy is not null && HardStatesFile.Read(copy).DamagedAt is >= 0 and var position ? new HardStatesDamage(path, position) : null;
 
     /// <summary>Marks the states that a damaged event may have superseded, and those of the logs that have none.</summary>
-    private void MarkLost(HardStatesFile damaged)
+    public void MarkLost(HardStatesFile damaged)
     {
         var superseded = StatesOf(damaged.Events).Values.Select(state => state[^1])
             .Where(last => last.Position < damaged.PossiblyStaleBefore).Select(last => last.Id)
@@ -108,7 +115,7 @@ internal sealed class StoredHardStates
         var missing = IdsOfLogs().Where(id => States.GetValueOrDefault(KeyOf(id))?[0].Id != id);
         foreach (var id in superseded.Concat(missing).ToArray())
         {
-            Apply(States, new StateEvent(id, SequenceNr: 1, IsSnapshot: true, SerializerId: 0, LostManifest, []));
+            Apply(States, LostStateOf(id));
         }
     }
 

@@ -85,32 +85,12 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Frees space for the start on a full disk, and renames the folders of earlier versions. Call it before using any
-    /// folder.</summary>
+    /// <summary>Frees space for the start on a full disk, and reads the stored alarms. Call it before using any folder.</summary>
     /// <exception cref="Log.LogIOException">A disk operation failed.</exception>
-    public void TakeOver()
+    public void Prepare()
     {
-        const string MetadataBefore = InternalNames.ClusterMetadata + "-0";
         DiskReserve.ReleaseForStartup(this);
         Disposal.SetAside.Load();
-        var isChanged = false;
-        foreach (var name in Files.ListFolders(PartitionsFolder))
-        {
-            var to = name == MetadataBefore ? MetadataFolder
-                : PartitionFolder.NewNameOf(name) is { } newName ? Path.Combine(PartitionsFolder, newName)
-                : null;
-            if (to is not null && !Files.FolderExists(to))
-            {
-                Files.Rename(Path.Combine(PartitionsFolder, name), to);
-                isChanged = true;
-            }
-        }
-
-        if (isChanged)
-        {
-            Files.FlushFolder(DataFolder);
-            Files.FlushFolder(PartitionsFolder);
-        }
     }
 
     public static NodeStorage Of(ActorSystem system) => system.GetExtension<NodeStorage>()

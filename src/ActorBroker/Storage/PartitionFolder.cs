@@ -14,7 +14,7 @@ internal static class PartitionFolder
     private const int LengthMax = 255;
 
     /// <summary>Separates the topic name from the checksum. Topic names cannot contain this character.</summary>
-    private const char ChecksumSeparator = '~';
+    public const char ChecksumSeparator = '~';
 
     public static string NameOf(TopicPartition partition)
     {
@@ -39,18 +39,6 @@ internal static class PartitionFolder
         return dash > 0 && int.TryParse(folderName.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : -1;
-    }
-
-    /// <summary>The new name for a folder of an earlier version, which used no checksum. Null if it is unchanged.</summary>
-    public static string? NewNameOf(string folderName)
-    {
-        if (folderName.Contains(ChecksumSeparator, StringComparison.Ordinal) || NumberOf(folderName) is not (>= 0 and var number))
-        {
-            return null;
-        }
-
-        var name = NameOf(new TopicPartition(folderName[..folderName.LastIndexOf('-')], number));
-        return name == folderName ? null : name;
     }
 
     private static string Checksum(string topic) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(topic)).AsSpan(0, 8));

@@ -5,12 +5,13 @@ using ActorBroker.Fuzz.Running;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Migration;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Testing;
 using ActorBroker.Tests.Cluster;
-using ActorBroker.Tests.Replication;
+using ActorBroker.Tests.Migration;
 
 namespace ActorBroker.Fuzz.Targets;
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Partitions.Passivation;
@@ -98,48 +97,6 @@ public sealed class PassivationRestartTests
     }
 
     [Fact]
-    public async Task The_summary_file_of_an_earlier_version_moves_into_the_journal()
-    {
-        await using var sole = await SolePartition.StartAsync(NoTicks, ForEver);
-        await sole.StoreAsync("a");
-        await File.WriteAllBytesAsync(SummariesPathOf(sole), await CloseAsEarlierVersionAsync(sole));
-        await sole.StartNodeAsync();
-        sole.Publish(sole.Partition);
-        Assert.Equal(1, (await sole.Node.NextAsync<LeaderElected>()).Epoch.Value);
-
-        await RestartAsync(sole);
-
-        Assert.Equal(1, (await sole.Node.NextAsync<LeaderElected>()).Epoch.Value);
-        Assert.False(await PassivationTests.IsActiveAsync(sole.Node));
-        await sole.StoreAsync("b");
-        Assert.Equal([1, 1], (await sole.ReadAllAsync()).Epochs);
-    }
-
-    [Fact]
-    public async Task A_corrupt_summary_file_is_ignored_wherever_the_damage_is()
-    {
-        await using var sole = await SolePartition.StartAsync(NoTicks, ForEver);
-        await sole.StoreAsync("a");
-        var whole = await CloseAsEarlierVersionAsync(sole);
-        for (var at = 0; at < whole.Length; at++)
-        {
-            var damaged = whole.ToArray();
-            damaged[at] ^= 0x10;
-            Assert.False(PassivatedLogsFile.TryDecode(damaged, out _), $"byte {at}");
-            Assert.False(PassivatedLogsFile.TryDecode(whole.AsSpan(0, at), out _), $"{at} bytes");
-        }
-
-        whole[20] ^= 1;
-        await File.WriteAllBytesAsync(SummariesPathOf(sole), whole);
-        await sole.StartNodeAsync();
-        sole.Publish(sole.Partition);
-
-        Assert.Equal(2, (await sole.Node.NextAsync<LeaderElected>()).Epoch.Value);
-        Assert.Equal(["a"], (await sole.ReadAllAsync()).Values);
-        Assert.False(File.Exists(SummariesPathOf(sole)));
-    }
-
-    [Fact]
     public async Task Files_that_differ_from_their_summary_open_in_a_new_term()
     {
         await using var sole = await SolePartition.StartAsync(NoTicks, ForEver);
@@ -171,7 +128,6 @@ public sealed class PassivationRestartTests
     private static async Task RestartAsync(SolePartition sole)
     {
         await sole.Node.CloseAsync();
-        Assert.False(File.Exists(SummariesPathOf(sole)));
         await sole.StartNodeAsync();
         sole.Publish(sole.Partition);
     }
@@ -182,30 +138,4 @@ public sealed class PassivationRestartTests
         await sole.StartNodeAsync();
         sole.Publish(sole.Partition);
     }
-
-    /// <summary>Leaves only the term in the journal.</summary>
-    /// <returns>The summary file for a log with one record in term 1.</returns>
-    private static async Task<byte[]> CloseAsEarlierVersionAsync(SolePartition sole)
-    {
-        await sole.Node.CloseAsync();
-        using (var states = HardStates.Open(sole.Node.Storage))
-        {
-            var id = NodeStorage.PersistenceIdOf(SolePartition.Name, sole.Topic.Id);
-            states.Write([new StateEvent(id, 9, true, 4711, "term-started-1", """{"Term":1,"VotedFor":1}"""u8.ToArray())]);
-        }
-
-        byte[] file =
-        [
-            .. "ABSLEEP2"u8, .. Int(1), .. sole.Topic.Id.ToByteArray(), .. Int(0), .. Int(1), .. Long(0), .. Int(1), .. Long(1),
-            .. Long(1000), .. Long(69), .. Long(69), 0, .. Long(-1), .. Long(0), .. Int(0),
-        ];
-        BinaryPrimitives.WriteUInt32LittleEndian(file.AsSpan(^4), Crc32C.Of(file.AsSpan(..^4)));
-        return file;
-
-        static byte[] Int(int number) => BitConverter.GetBytes(number);
-
-        static byte[] Long(long number) => BitConverter.GetBytes(number);
-    }
-
-    private static string SummariesPathOf(SolePartition sole) => Path.Combine(sole.Node.Storage.DataFolder, "partitions.asleep");
 }

@@ -318,10 +318,8 @@ public sealed class HardStatesTests
     }
 
     /// <summary>An earlier state must never stand in for a damaged one, because the earlier state may lack a vote.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Corruption_of_both_copies_loses_the_states_that_it_may_have_superseded(bool wasSetAsideByEarlierRelease)
+    [Fact]
+    public void Corruption_of_both_copies_loses_the_states_that_it_may_have_superseded()
     {
         var states = Open(_disk, partitions: 3);
         states.Write([Event(0, 1), Event(1, 1), Event(2, 1)]);
@@ -331,11 +329,6 @@ public sealed class HardStatesTests
         states.Dispose();    // as a crash would
         _disk.Corrupt(Path, damaged + 30, [0xFF]);
         _disk.Corrupt(Path + ".copy", damaged + 30, [0xFF]);
-        if (wasSetAsideByEarlierRelease)
-        {
-            _disk.Rename(Path, Path + ".damaged");
-            _disk.DeleteFile(Path + ".copy");
-        }
 
         using var reopened = Open(_disk, partitions: 3);
 
@@ -346,23 +339,6 @@ public sealed class HardStatesTests
         using var rebuilt = Open(_disk, partitions: 3);
         Assert.Equal([2], Lost(rebuilt, 3));
         Assert.Null(rebuilt.Damage);
-    }
-
-    [Fact]
-    public void State_of_an_earlier_version_applies_until_a_newer_one_is_written()
-    {
-        using var states = Open(_disk, partitions: 2);
-        for (var partition = 0; partition < 2; partition++)
-        {
-            _disk.Replace(
-                System.IO.Path.Combine(FolderOf(partition), LegacyStateFile.Name), LegacyStateWriter.File(2, (3, "term-started-1", [3])));
-        }
-
-        Assert.Equal(["3", "3"], Texts(states, 2));
-        states.Write([Event(0, 4), Event(1, 4, isWhole: false)]);
-        Assert.Equal(["4", "3 4"], Texts(states, 2));
-        using var reopened = Open(_disk, partitions: 2);
-        Assert.Equal(["4", "3 4"], Texts(reopened, 2));
     }
 
     private static string Path => System.IO.Path.Combine("data", "metadata", HardStates.FileName);

@@ -1,7 +1,8 @@
 using ActorBroker.Log.Files;
+using ActorBroker.Migration;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
-using ActorBroker.Tests.Replication;
+using ActorBroker.Tests.Migration;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Storage;
@@ -24,6 +25,7 @@ public sealed class LegacyDataDirectoryTests : IDisposable
     {
         var cluster = await WriteAsync();
         MoveRaftStatesToLegacyFiles();
+        (NodeProperties.TryRead(_folder.Path)! with { Format = 0 }).Write(new DiskFiles(), _folder.Path);
         Directory.Move(Metadata, Path.Combine(Partitions, "__cluster_metadata-0"));
         Directory.Move(Assert.Single(Directory.GetDirectories(Partitions, "Orders~*")), Path.Combine(Partitions, "Orders-0"));
 

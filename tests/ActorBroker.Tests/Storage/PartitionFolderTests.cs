@@ -1,4 +1,5 @@
 using ActorBroker.Messages;
+using ActorBroker.Migration;
 using ActorBroker.Storage;
 
 namespace ActorBroker.Tests.Storage;
@@ -35,11 +36,11 @@ public sealed class PartitionFolderTests
     [InlineData("Orders-3.0a1b.stray")]
     [InlineData("Something")]
     [InlineData("-3")]
-    public void Correctly_named_folder_keeps_its_name(string folder) => Assert.Null(PartitionFolder.NewNameOf(folder));
+    public void Correctly_named_folder_keeps_its_name(string folder) => Assert.Null(DataMigration.NewNameOf(folder));
 
     [Fact]
     public void Legacy_folders_are_renamed_to_the_current_scheme() =>
-        Assert.Equal(NameOf("Or-Ders"), PartitionFolder.NewNameOf("Or-Ders-3"));
+        Assert.Equal(NameOf("Or-Ders"), DataMigration.NewNameOf("Or-Ders-3"));
 
     private static string NameOf(string topic) => PartitionFolder.NameOf(new TopicPartition(topic, 3));
 }

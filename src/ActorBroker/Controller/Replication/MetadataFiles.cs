@@ -109,7 +109,7 @@ internal static class MetadataFiles
     public static void DeleteLog(NodeStorage storage)
     {
         var names = storage.Files.ListFiles(storage.MetadataFolder)
-            .Where(name => name is not (RepairName or MetadataSnapshot.FileName or LegacyStateFile.Name)
+            .Where(name => name is not (RepairName or MetadataSnapshot.FileName)
                 && !name.StartsWith(HardStates.FileName, StringComparison.Ordinal));
         foreach (var name in names.OrderBy(name => name.EndsWith(SegmentSuffix, StringComparison.Ordinal)))
         {

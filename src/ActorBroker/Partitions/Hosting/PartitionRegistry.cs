@@ -245,10 +245,6 @@ internal sealed class PartitionRegistry(
             if (!assigned.IsFirstEpoch) node.Storage.Restore.OnSingleReplicaStarted(partition.Name, log.End);
             routes.SetLeader(partition, log.Epoch);
             node.Broker.Tell(new LeaderElected(partition.Name, topicId, node.Id, log.Epoch));
-            if (!isStored && SingleReplicaSummary.CanStore(log))
-            {
-                journal.Write(partition, SingleReplicaSummary.Encode(log));    // the summary came from an earlier release's file
-            }
         }
 
         if (log is null || assigned.Move is not null || log.MayAwaitCompaction(settings))

@@ -10,8 +10,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// <summary>What the journal held when a shard started. Immutable, and shared by the shards that start together.</summary>
 /// <param name="States">By persistence ID: the summary of a passivated replica, or null for any other state. Null if the journal could
 /// not be read.</param>
-/// <param name="Logs">The logs of single replicas that have no entry of their own in the journal: unused ones, and those that an earlier
-/// version closed.</param>
+/// <param name="Logs">The logs of unused single replicas, which have no entry of their own in the journal.</param>
 internal sealed record StoredSummaries(
     IReadOnlyDictionary<string, byte[]?>? States, IReadOnlyDictionary<(Guid Topic, int Partition), PassivatedLog> Logs)
 {
@@ -20,10 +19,9 @@ internal sealed record StoredSummaries(
     /// <summary>Reads the files, at the node's start.</summary>
     public static StoredSummaries Read(NodeStorage storage, ILoggingAdapter log)
     {
-        var logs = PassivatedLogsFile.Take(storage, log);
         try
         {
-            return Of(HardStates.ReadPassivated(storage), logs);
+            return Of(HardStates.ReadPassivated(storage));
         }
         catch (LogIOException cause)
         {
@@ -32,7 +30,7 @@ internal sealed record StoredSummaries(
     }
 
     public static StoredSummaries Of(PassivatedStatesRead read, ILoggingAdapter log) =>
-        read.States is { } states ? Of(states, []) : Unread(read.Failure!, log);
+        read.States is { } states ? Of(states) : Unread(read.Failure!, log);
 
     /// <summary>The command that drops from the journal the states of partitions that the node no longer holds, and also the lists of
     /// unused partitions.</summary>
@@ -44,8 +42,9 @@ internal sealed record StoredSummaries(
         return new([.. (States?.Keys ?? []).Except(held).Select(id => (id, (byte[]?)null))]);
     }
 
-    private static StoredSummaries Of(IReadOnlyDictionary<string, byte[]?> states, Dictionary<(Guid, int), PassivatedLog> logs)
+    private static StoredSummaries Of(IReadOnlyDictionary<string, byte[]?> states)
     {
+        Dictionary<(Guid, int), PassivatedLog> logs = [];
         foreach (var (id, bytes) in states)
         {
             if (bytes is not null && UnusedPartitions.IsId(id))

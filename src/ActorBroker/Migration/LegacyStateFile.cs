@@ -1,19 +1,19 @@
 using System.Buffers.Binary;
 using System.Text;
 using ActorBroker.Log;
+using ActorBroker.Replication;
 using ActorBroker.Storage;
 
-namespace ActorBroker.Replication;
+namespace ActorBroker.Migration;
 
 /// <summary>
-/// The legacy file for one actor's hard state, beside its log. It is used until <see cref="HardStates"/> has a newer state.
+/// The file beside a log in which format 0 kept its replica's hard state. It counts unless <see cref="HardStates"/> has a state.
 /// <code>
 /// file   "ABSTATE1", deletedTo int64, then frames
 /// frame  length int32 (of what follows crc) | crc32c uint32 (of what follows) | sequenceNr int64 | serializerId int32
 ///        | manifestBytes uint16 | manifest UTF-8 | payload
 /// </code>
-/// All numbers are little endian. A truncated last frame was never acknowledged. A complete frame with a wrong checksum is corruption, and
-/// stops the actor.
+/// All numbers are little endian. A truncated last frame was never acknowledged. A complete frame with a wrong checksum is corruption.
 /// </summary>
 internal static class LegacyStateFile
 {
@@ -29,11 +29,13 @@ internal static class LegacyStateFile
 
     private static ReadOnlySpan<byte> Magic => "ABSTATE1"u8;
 
+    public static string PathOf(NodeStorage storage, string id) => Path.Combine(storage.LogFolderOf(id), Name);
+
     /// <summary>The actor's events from the last whole state on; none without such a file.</summary>
     /// <exception cref="LogCorruptException">A whole frame is damaged.</exception>
     public static List<StateEvent> Read(NodeStorage storage, string id)
     {
-        var path = Path.Combine(storage.LogFolderOf(id), Name);
+        var path = PathOf(storage, id);
         return storage.Files.ReadAll(path) is { } bytes ? Read(path, bytes, id) : [];
     }
 

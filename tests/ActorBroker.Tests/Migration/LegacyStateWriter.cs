@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 using System.Text;
 using ActorBroker.Log;
 
-namespace ActorBroker.Tests.Replication;
+namespace ActorBroker.Tests.Migration;
 
 /// <summary>Writes what an earlier version kept beside each log: <c>events.state</c>, see
-/// <see cref="ActorBroker.Replication.LegacyStateFile"/>.</summary>
+/// <see cref="ActorBroker.Migration.LegacyStateFile"/>.</summary>
 internal static class LegacyStateWriter
 {
     public static byte[] File(long deletedTo, params (long Number, string Manifest, byte[] Payload)[] events)

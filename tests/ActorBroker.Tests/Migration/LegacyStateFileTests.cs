@@ -1,9 +1,9 @@
 using ActorBroker.Log;
-using ActorBroker.Replication;
+using ActorBroker.Migration;
 using ActorBroker.Storage;
 using ActorBroker.Testing;
 
-namespace ActorBroker.Tests.Replication;
+namespace ActorBroker.Tests.Migration;
 
 /// <summary>Reading the hard state file of an earlier version.</summary>
 public sealed class LegacyStateFileTests
