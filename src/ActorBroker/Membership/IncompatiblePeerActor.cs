@@ -19,12 +19,13 @@ internal sealed class IncompatiblePeerActor : ReceiveActor
         Receive<AssociationErrorEvent>(OnError);
     }
 
+    public static bool IsUndecodable(AssociationErrorEvent error) => error.Cause?.Message == Observability.NodeLogLines.UndecodableMessage;
+
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
 
     private void OnError(AssociationErrorEvent error)
     {
-        if (error.Cause?.Message == Observability.NodeLogLines.UndecodableMessage
-            && _logLimiter.TryPass(out _, subject: error.RemoteAddress))
+        if (IsUndecodable(error) && _logLimiter.TryPass(out _, subject: error.RemoteAddress))
         {
             _log.Error("{0} sent a message that is not Akka.Remote's; its connection is closed", error.RemoteAddress);
         }

@@ -2,13 +2,14 @@ using ActorBroker.Storage;
 using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Remote;
 
 namespace ActorBroker.Membership;
 
 /// <summary>Finds the running nodes of other releases, before this node joins their Akka cluster or changes its data.</summary>
-/// <remarks>Every release answers Akka's <see cref="Identify"/>. So a node shows its version by the name of an actor, and the probe needs
-/// no message that an older node would not know. A node that does not answer counts as stopped; should it be running, it gets no peer
-/// link.</remarks>
+/// <remarks>Every release answers Akka's <see cref="Identify"/>, although that of format 0 cannot be understood. So a node shows its
+/// version by the name of an actor, and the probe needs no message that an older node would not know. A node that does not answer counts
+/// as stopped; should it be running, it gets no peer link.</remarks>
 internal static class ReleaseProbe
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -31,9 +32,12 @@ internal static class ReleaseProbe
         var system = createSystem(Settings.WithFallback(config));
         try
         {
+            var witness = system.ActorOf(Props.Create<UndecodablePeersActor>());
+            system.EventStream.Subscribe(witness, typeof(AssociationErrorEvent));
             var differs = await Task.WhenAll(peers.Select(peer => RunsOtherReleaseAsync(system, peer, cancellationToken)))
                 .ConfigureAwait(false);
-            return [.. peers.Where((_, index) => differs[index])];
+            var undecodable = await witness.Ask<Address[]>(new ListPeers(), Timeout, cancellationToken).ConfigureAwait(false);
+            return [.. peers.Where((_, index) => differs[index]).Union(undecodable)];
         }
         finally
         {
@@ -57,5 +61,17 @@ internal static class ReleaseProbe
 
         async Task<bool> ExistsAsync(ActorPath path) => await system.ActorSelection(path)
             .Ask<ActorIdentity>(new Identify(null), Timeout, cancellationToken).ConfigureAwait(false) is { Subject: not null };
+    }
+
+    private sealed record ListPeers;
+
+    private sealed class UndecodablePeersActor : ReceiveActor
+    {
+        public UndecodablePeersActor()
+        {
+            HashSet<Address> peers = [];
+            Receive<AssociationErrorEvent>(IncompatiblePeerActor.IsUndecodable, error => { peers.Add(error.RemoteAddress); });
+            Receive<ListPeers>(_ => Sender.Tell(peers.ToArray()));
+        }
     }
 }

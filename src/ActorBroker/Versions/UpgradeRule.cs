@@ -13,19 +13,19 @@ internal static class UpgradeRule
     private static string Downtime => $"stop all nodes, and then start them all with {Current}, which migrates their data for good";
 
     private static string Detour =>
-        $"to avoid the downtime, upgrade all nodes to {Previous}, run `{UpgradeNames.FinalizeCommand}`, and then upgrade them one by one";
+        $"install and finalize each release up to {Previous} (`{UpgradeNames.FinalizeCommand}`), and then upgrade the nodes one by one";
 
     /// <summary>For a node whose data is older than the previous release's.</summary>
     public static string OlderData(string folder, int format, IEnumerable<Address> peers) =>
         $"data folder {folder} has format {format}, and another release still runs at {ListOf(peers)}. {Rule}, which has format "
-        + $"{BrokerRelease.Previous.Format}. Nothing was changed. Either {Downtime}. Or start this node with its earlier release and, "
-        + Detour;
+        + $"{BrokerRelease.Previous.Format}. Nothing was changed. Either {Downtime}. "
+        + $"Or, to avoid the downtime, start this node with its earlier release, {Detour}";
 
     /// <summary>For a node that is migrated already, or is new.</summary>
     public static string OlderPeers(IEnumerable<Address> peers, bool isMigrated) =>
         $"an older release runs at {ListOf(peers)}. " + (isMigrated
             ? $"This node's data needs {Current} on all nodes: stop those, start them with {Current}, and start this one again"
-            : $"{Rule}. Either {Downtime}. Or, {Detour}");
+            : $"{Rule}. Either {Downtime}. Or, to avoid the downtime, {Detour}");
 
     /// <summary>For a new node, which learns the cluster's version only from the metadata.</summary>
     public static string NotFinalized =>

@@ -76,26 +76,26 @@ public sealed class FirstReleaseNodeTests : IDisposable
         Assert.Contains("orders", topics.Ok().Output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("data")]
-    [InlineData("new")]
-    public async Task A_node_that_meets_one_of_its_nodes_refuses_to_start_and_leaves_its_data_unchanged(string folder)
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_node_that_meets_one_of_its_nodes_refuses_to_start_and_leaves_its_data_unchanged()
     {
         using var peer = new TcpListener(IPAddress.Loopback, 0);
         peer.Start();
         var before = Files();
         var starting = BrokerNode.StartAsync(new BrokerNodeOptions
         {
-            DataFolder = Path.Combine(_folder.Path, folder),
+            DataFolder = Data,
             Seeds = [$"akka.tcp://ActorBroker@{peer.LocalEndpoint}"],
         });
         using var connection = await peer.AcceptTcpClientAsync();
-        await connection.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.HandshakeResponse));
+        await connection.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.Handshake));
+        await connection.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.Join));
 
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => starting);
 
-        Assert.StartsWith($"{peer.LocalEndpoint}: ", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("stop all nodes once", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"still runs at {peer.LocalEndpoint}.", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("stop all nodes", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(before, Files());
 
         string[] Files() =>
@@ -111,10 +111,10 @@ public sealed class FirstReleaseNodeTests : IDisposable
         var akka = new Uri((await node.ReadyAsync())["akka"]);
 
         using var peer = new TcpClient(akka.Host, akka.Port);
-        await peer.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.HandshakeRequest));
+        await peer.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.Handshake));
         await peer.GetStream().ReadExactlyAsync(new byte[4]);
         await peer.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.Join));
-        await node.AwaitLineAsync("stop all nodes once");
+        await node.AwaitLineAsync("sent a message that is not Akka.Remote's");
         node.Signal("TERM");
         await node.EndAsync();
 

@@ -3,12 +3,8 @@ namespace ActorBroker.Node.Tests.Compatibility;
 /// <summary>What a node of commit 2652e0e sent on Akka connections, in hexadecimal.</summary>
 internal static class RecordedFrames
 {
-    /// <summary>The node's response to an Akka handshake that carried the cookie it expected.</summary>
-    public const string HandshakeResponse =
-        "360000001234080112300A200A0B4163746F7242726F6B657212093132372E302E302E3118C55E2203746370115452230B000000001A03616231";
-
-    /// <summary>Its first frame to a seed.</summary>
-    public const string HandshakeRequest =
+    /// <summary>Its first frame, as a request and as a response.</summary>
+    public const string Handshake =
         "360000001234080112300A200A0B4163746F7242726F6B657212093132372E302E302E3118C55E2203746370115452230B000000001A03616231";
 
     /// <summary>Its request to join, from an actor with an id of more than 32 bits.</summary>
