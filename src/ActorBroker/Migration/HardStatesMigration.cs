@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ActorBroker.Log;
-using ActorBroker.Log.Files;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 

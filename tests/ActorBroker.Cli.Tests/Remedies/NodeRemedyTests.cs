@@ -1,4 +1,3 @@
-using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Remedies;
 

@@ -3,7 +3,6 @@ using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;

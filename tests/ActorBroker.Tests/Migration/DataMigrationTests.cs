@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using ActorBroker.Log;
-using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 using ActorBroker.Migration;
 using ActorBroker.Replication;

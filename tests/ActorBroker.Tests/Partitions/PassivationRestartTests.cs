@@ -1,8 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions;
-using ActorBroker.Partitions.Passivation;
 using ActorBroker.Replication;
-using ActorBroker.Storage;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Partitions;

@@ -5,7 +5,6 @@ using ActorBroker.Controller.Voters;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
-using ActorBroker.Versions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -401,7 +400,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
     /// <summary>A superseded directory may return at the node's address, as after a late mount. Anywhere else it is a machine that was
     /// replaced, which would take the node ID whenever its replacement restarts.</summary>
-    private string? WhyNotReturn(RegisterNode command, NodeImage known)
+    private static string? WhyNotReturn(RegisterNode command, NodeImage known)
     {
         var obstacle = command.Incarnation == known.Incarnation
                 ? $"If this is that folder, and its node.properties was deleted, set folder.id={known.FolderId} in that file"
