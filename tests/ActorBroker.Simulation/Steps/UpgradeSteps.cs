@@ -44,7 +44,7 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
         {
             // A finalization whose outcome was unknown is decided once all nodes have registered or were refused.
             await run.UntilAsync(run.World.Now + ClusterCheck.RecoveryMax, () => Nodes.Any(IsRaised) || Nodes.All(IsServing));
-            foreach (var node in Nodes.Where(node => node.Release != BrokerRelease.Current && Nodes.Any(IsRaised)))
+            foreach (var node in Nodes.Where(node => node.Release != BrokerRelease.Current && (Nodes.Any(IsRaised) || IsTooOld(node))))
             {
                 if (IsServing(node) && IsFinalized(node)) Report($"node {node.Id} serves a finalized cluster with an earlier release");
                 node.Kill();
@@ -73,6 +73,9 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
     private static bool IsServing(Node node) => node.Machine is not null && node.Metadata.Current.Version > 0;
 
     private static bool IsFinalized(Node node) => node.Metadata.Current.ClusterVersion == BrokerRelease.Current.Version;
+
+    /// <summary>Its log had the finalization before its directory had the format, and the previous release never raises that.</summary>
+    private static bool IsTooOld(Node node) => !IsServing(node) && node.Refusal?.Contains("is too old", StringComparison.Ordinal) == true;
 
     private static bool IsRaised(Node node) => node.Format == BrokerRelease.Current.Format;
 
