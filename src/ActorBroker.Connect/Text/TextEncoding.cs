@@ -6,7 +6,8 @@ namespace ActorBroker.Connect.Text;
 /// <summary>An encoding of text input. Lines are found in the encoded bytes, because positions in a file count those.</summary>
 internal sealed class TextEncoding
 {
-    public const string NameRule = "is not a supported encoding, like utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis";
+    public const string NameRule =
+        "is not a supported encoding: use a name like utf-8, utf-16le, utf-16be, windows-1252, iso-8859-2, macintosh or shift_jis";
     public static readonly TextEncoding Utf8 = new(new UTF8Encoding(true, true));
 
     /// <summary>UTF-32 is first, because its byte-order mark begins with that of UTF-16.</summary>

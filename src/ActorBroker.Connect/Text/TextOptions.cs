@@ -31,7 +31,7 @@ internal sealed record TextOptions(string Prefix, int LineMax)
 
     /// <summary>The predicate of a message about input that is not valid in its encoding.</summary>
     public string NotIn(TextEncoding encoding) =>
-        $"is not in {encoding}: name its encoding, such as windows-1252 or utf-16, with {Prefix}encoding";
+        $"is not in {encoding}: name its encoding, such as windows-1252, utf-16le or utf-16be, with {Prefix}encoding";
 
     /// <returns>Null if the text breaks <see cref="SeparatorRule"/>.</returns>
     public static char? ParseSeparator(string text) => text switch

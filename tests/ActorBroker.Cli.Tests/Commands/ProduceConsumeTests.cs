@@ -35,6 +35,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     [InlineData("utf-8", "\uFEFFk|ü\r\nk|NULL\r\n")]
     [InlineData("utf-16", "\uFEFFk|ü\r\nk|NULL")]
     [InlineData("utf-16BE", "k|ü\rk|NULL\r", "--encoding", "utf-16be")]
+    [InlineData("utf-16", "k|ü\rk|NULL\r", "--encoding", "utf-16le")]
     [InlineData("latin1", "k|ü\r\nk|NULL\r", "--encoding", "windows-1252", "--line-end", "cr")]
     public async Task Text_from_Windows_gives_the_same_records(string encoding, string text, params string[] options)
     {
@@ -63,7 +64,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     {
         var topic = await broker.NewTopicAsync();
         var run = (await broker.RunAsync(Encoding.Unicode.GetBytes("{}\n{}\n"), ["produce", topic, "--input", input])).FailedWith(1);
-        Assert.Matches("is not in UTF-8: .* with --encoding", run.Error);
+        Assert.Matches("is not in UTF-8: .*utf-16le or utf-16be, with --encoding", run.Error);
         Assert.Empty((await broker.RunAsync("consume", topic)).Ok().Output);
     }
 
