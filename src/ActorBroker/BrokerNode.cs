@@ -340,6 +340,11 @@ public sealed class BrokerNode : IAsyncDisposable
         var isTrusted = options is { Clock: not null, ChecksClock: false };
         var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
         var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket, Identity = data.Identity };
+        if (data.Identity.IsMigrating)
+        {
+            system.Log.Info("Migrating {0} to format {1}; earlier releases cannot open it any more", data.Path, data.Identity.Format);
+        }
+
         PrepareStorage(storage, bucket, data);
         NodeStorage.Register(system, storage);
         ReleaseProbe.Announce(system);

@@ -21,6 +21,7 @@ public sealed class OlderPeersSpec(ITestOutputHelper output)
 
         await cluster.StopAsync(1, 2);
         await cluster.StartAsync(NodePrograms.Current, FixtureCluster.Ids);
+        Assert.Contains("to format 9; earlier releases cannot open it", cluster[3].Tail());
         await new ClusterData(cluster).VerifyAsync(Format);
         Assert.Contains("finalized: any node can run 2.0.0", await cluster.RunToolAsync("cluster", "upgrade", "status"));
     });

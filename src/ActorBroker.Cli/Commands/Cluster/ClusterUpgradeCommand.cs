@@ -18,7 +18,9 @@ internal static class ClusterUpgradeCommand
 
     private static async Task<UpgradeStatus> ReadAsync(CommandContext context) =>
         await UpgradeStatus.ReadAsync(context.Admin, context.Cancellation)
-        ?? throw new CliException("no node that responds runs this release or the one before it: use the tool of their release");
+        ?? throw new CliException(
+            "the nodes that respond are too old for a rolling upgrade to this release, or are not ActorBroker. "
+            + "Stop all nodes to upgrade them, or use the tool of their release: see docs/upgrading.md");
 
     private static async Task FinalizeAsync(CommandContext context)
     {
