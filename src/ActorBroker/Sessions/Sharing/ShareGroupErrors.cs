@@ -1,5 +1,4 @@
 using ActorBroker.Groups;
-using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Sharing;
 
