@@ -28,7 +28,7 @@ public sealed class StandardNamesTests
     [InlineData("broker.metadata-journal.class")]
     [InlineData("broker.snapshot-store.class")]
     public void A_name_that_is_no_typing_error_is_not_corrected_to_another_setting(string setting) =>
-        Assert.Matches("is unknown. The names in .* See docs/reference/settings.md$", ErrorOf($"{setting} = 1"));
+        Assert.Matches("is unknown. The names in .*settings.md, and docs/upgrade-notes.md for", ErrorOf($"{setting} = 1"));
 
     [Fact]
     public void Server_properties_are_refused_with_equivalents_and_without_their_values()

@@ -8,7 +8,7 @@ namespace ActorBroker.Configuration;
 /// <param name="equivalentOf">Returns the ActorBroker setting for a Kafka setting; null for any other key.</param>
 internal sealed class KnownSettings(Config reference, Func<string, string?> equivalentOf)
 {
-    private const string SeeReference = "See docs/reference/settings.md";
+    private const string SeeReference = "See docs/reference/settings.md, and docs/upgrade-notes.md for names that have changed";
     private const int ShortNameMax = 5;
 
     /// <summary>The top-level sections of nodes and of clients, which may share an actor system.</summary>
