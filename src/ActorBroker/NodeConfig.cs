@@ -74,7 +74,7 @@ internal static class NodeConfig
 
     /// <summary>Those of <see cref="BrokerRelease.NewSettings"/> that the user has set, even to their defaults.</summary>
     public static string[] NewSettingsIn(BrokerNodeOptions options) =>
-        [.. ReadGiven(options).SelectMany(document => BrokerRelease.Current.NewSettings.Where(document.Config.HasPath))];
+        [.. ReadGiven(options).SelectMany(document => options.Release.NewSettings.Where(document.Config.HasPath))];
 
     /// <summary>Builds the error for an invalid setting, with its source location.</summary>
     public static NodeStartException InvalidSettingError(SettingsException cause, BrokerNodeOptions options)

@@ -29,7 +29,7 @@ public sealed class SettingsTests
     [Fact]
     public void A_rollback_needs_the_section_removed_only_if_the_user_has_written_it()
     {
-        var options = new BrokerNodeOptions { IsEmbedded = false };
+        var options = new BrokerNodeOptions { IsEmbedded = false, Release = new("next", Version: 99, Format: 99, "broker.ingest") };
 
         Assert.Empty(NodeConfig.NewSettingsIn(options));
         Assert.Equal(["broker.ingest"], NodeConfig.NewSettingsIn(options with { Set = ["broker.ingest.port=4318"] }));
