@@ -95,6 +95,9 @@ public sealed class DiskWaitTests
             await trio.StoreAsync(1, Large);
         }
 
+        // Until the leader's next check of the lag, an empty follower has all that the previous check saw, and is not catching up.
+        var written = trio.Clock.GetTimestamp();
+        await Eventually.TrueAsync(() => trio.Clock.GetElapsedTime(written) >= TimeSpan.FromSeconds(2));
         var loads = 0;
         trio[1].Files.ReadingCold = () => Interlocked.Add(ref loads, IsInTurn() ? 0 : 1);
 
