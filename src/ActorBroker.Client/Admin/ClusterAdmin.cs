@@ -188,13 +188,12 @@ public static class ClusterAdmin
     private static QuorumMember Member(
         DescribeQuorumResponse.QuorumPartitionResponse quorum, DescribeQuorumResponse.QuorumReplicaState replica, bool isVoter)
     {
-        // The newest timestamp is the leader's own, which is its current time. Release 1.0.0 sends no timestamps.
+        // The newest timestamp is the leader's own, which is its current time.
         var now = quorum.CurrentVoters.Select(voter => voter.LastCaughtUpTimestamp).DefaultIfEmpty(-1).Max();
-        TimeSpan? byOffset = replica.LogEndOffset >= quorum.HighWatermark ? TimeSpan.Zero : null;
-        TimeSpan? byTime = replica.LastCaughtUpTimestamp < 0 ? null : TimeSpan.FromMilliseconds(now - replica.LastCaughtUpTimestamp);
-        return new(
-            new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset))
-        { SinceCaughtUp = now < 0 ? byOffset : byTime };
+        return new(new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset))
+        {
+            SinceCaughtUp = replica.LastCaughtUpTimestamp < 0 ? null : TimeSpan.FromMilliseconds(now - replica.LastCaughtUpTimestamp),
+        };
     }
 
     private static async Task<IReadOnlyList<TopicPartition>> ReassignAsync(

@@ -386,7 +386,11 @@ internal sealed class FakeCluster : IAsyncDisposable
                         LeaderId = 1,
                         LeaderEpoch = 7,
                         HighWatermark = 41,
-                        CurrentVoters = [new() { ReplicaId = 2, LogEndOffset = 40 }, new() { ReplicaId = 1, LogEndOffset = 42 }],
+                        CurrentVoters =
+                        [
+                            new() { ReplicaId = 2, LogEndOffset = 40 },
+                            new() { ReplicaId = 1, LogEndOffset = 42, LastCaughtUpTimestamp = 1_000 },
+                        ],
                         Observers = [new() { ReplicaId = 3, LogEndOffset = 12 }],
                     },
                 ],
