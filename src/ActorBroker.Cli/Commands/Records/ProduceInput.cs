@@ -12,7 +12,9 @@ internal sealed class ProduceInput
 
     private readonly Option<string?> _encoding =
         OptionFactory.Text(
-            "--encoding", "Encoding of input without a byte-order mark, such as windows-1252, utf-16le or utf-16be. Default: UTF-8.", "NAME");
+            "--encoding",
+            "Encoding of input without a byte-order mark, such as windows-1252, utf-16le or utf-16be. Default: UTF-8.",
+            "NAME");
 
     private readonly Option<string> _lineEnd =
         OptionFactory.Choice("--line-end", "cr if a CR alone ends a line, lf if not.", "auto", "auto", "lf", "cr");

@@ -13,7 +13,7 @@ internal static class AclWarnings
         return acls.Select(acl => WhyUnmatchable(acl, settings)).FirstOrDefault(why => why is not null);
     }
 
-    /// <summary>Null if every node enforces ACLs for groups. Older versions and other brokers do not have the setting.</summary>
+    /// <summary>Null if every node enforces ACLs for groups. Other brokers do not have the setting.</summary>
     private static string? WhyGroupsAreIgnored(ConfigEntry[] settings)
     {
         var reasons = Array.FindAll(settings, setting => setting.Name == GroupAcls.IgnoredSetting);

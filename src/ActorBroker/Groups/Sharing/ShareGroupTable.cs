@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Groups.Sharing;
 
 /// <summary>The share groups of one partition of <c>__consumer_offsets</c>, and their records there.</summary>
-/// <remarks>The key types are outside Kafka's range, so its tools and older nodes skip them. Strings and arrays are compact.
+/// <remarks>The key types are outside Kafka's range, so its tools skip them. Strings and arrays are compact.
 /// <code>
 /// key                                        value, after an int16 version
 /// 10000 | group                              epoch int32

@@ -21,7 +21,7 @@ internal sealed record RemoteSummary(
     long TombstonesEnd = 0, long TombstonesNext = 0, long TombstonesMs = 0)
 {
     /// <summary>A value of <see cref="TombstonesMs"/>: the tombstones' retention has not begun, because a local log may still serve what
-    /// they delete. As a time, the value lies in the future, so nodes of older versions keep the tombstones too.</summary>
+    /// they delete. As a time, the value lies in the future, so they never count as expired.</summary>
     public const long AwaitsLocalLogs = long.MaxValue;
 
     /// <summary>Stored only in the replicated <c>RemoteRoot</c>, not in the manifest.</summary>
