@@ -340,12 +340,7 @@ public sealed class BrokerNode : IAsyncDisposable
         var isTrusted = options is { Clock: not null, ChecksClock: false };
         var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
         var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket, Identity = data.Identity };
-        if (data.Identity.IsMigrating)
-        {
-            system.Log.Info("Migrating {0} to format {1}; earlier releases cannot open it any more", data.Path, data.Identity.Format);
-        }
-
-        PrepareStorage(storage, bucket, data);
+        PrepareStorage(storage, bucket, data, system.Log);
         NodeStorage.Register(system, storage);
         ReleaseProbe.Announce(system);
         var cluster = Akka.Cluster.Cluster.Get(system);
@@ -400,8 +395,13 @@ public sealed class BrokerNode : IAsyncDisposable
         return new BrokerNode(system, settings, data, broker, views, listeners, security);
     }
 
-    private static void PrepareStorage(NodeStorage storage, NodeBucket bucket, DataFolder data)
+    private static void PrepareStorage(NodeStorage storage, NodeBucket bucket, DataFolder data, ILoggingAdapter log)
     {
+        if (data.Identity.IsMigrating)
+        {
+            log.Info("Migrating {0} to format {1}; earlier releases cannot open it any more", data.Path, data.Identity.Format);
+        }
+
         try
         {
             storage.Prepare();
