@@ -340,7 +340,7 @@ public sealed class BrokerNode : IAsyncDisposable
         var isTrusted = options is { Clock: not null, ChecksClock: false };
         var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
         var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket, Identity = data.Identity };
-        PrepareStorage(storage, bucket, data, system.Log);
+        PrepareStorage(storage, bucket, data, system);
         NodeStorage.Register(system, storage);
         ReleaseProbe.Announce(system);
         var cluster = Akka.Cluster.Cluster.Get(system);
@@ -395,10 +395,12 @@ public sealed class BrokerNode : IAsyncDisposable
         return new BrokerNode(system, settings, data, broker, views, listeners, security);
     }
 
-    private static void PrepareStorage(NodeStorage storage, NodeBucket bucket, DataFolder data, ILoggingAdapter log)
+    private static void PrepareStorage(NodeStorage storage, NodeBucket bucket, DataFolder data, ActorSystem system)
     {
         if (data.Identity.IsMigrating)
         {
+            // The system's own log counts as Akka's, whose info lines operators do not see.
+            var log = new BusLogging(system.EventStream, "node", typeof(BrokerNode), system.Settings.LogFormatter);
             log.Info("Migrating {0} to format {1}; earlier releases cannot open it any more", data.Path, data.Identity.Format);
         }
 
