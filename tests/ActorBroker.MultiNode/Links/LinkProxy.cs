@@ -74,6 +74,10 @@ internal sealed class LinkProxy : IDisposable
             {
                 _ = ServeAsync(await listener.AcceptSocketAsync(_end.Token), node, port, originOf);
             }
+            catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            {
+                // The initiator gave up before it was accepted. Others must still reach the node.
+            }
             catch (Exception ended) when (ended is OperationCanceledException or InvalidOperationException or SocketException)
             {
                 return;
