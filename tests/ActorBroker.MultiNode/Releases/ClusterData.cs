@@ -39,6 +39,10 @@ internal sealed class ClusterData(FixtureCluster cluster)
         Of(7, ReleasedData.WriteErasuresAsync, ReleasedData.VerifyErasuresAsync),
     ];
 
+    /// <summary>Such trash is whole only until the machine reboots, so a fixture must have none.</summary>
+    public static bool HasUnflushedTrash(string folder) =>
+        Directory.EnumerateFiles(folder, "*.unflushed", SearchOption.AllDirectories).Any();
+
     public async Task WriteAsync()
     {
         foreach (var part in Parts) await part.WriteAsync();
@@ -131,6 +135,7 @@ internal sealed class ClusterData(FixtureCluster cluster)
         await CreateAsync("shortened", Values, "segment.ms=500");
         await cluster.RunToolAsync("topics", "alter", "shortened", "--config", "retention.ms=1");
         await AwaitValuesAsync("shortened", []);
+        await FixtureCluster.AwaitAsync(() => Task.FromResult(!HasUnflushedTrash(cluster.Folder)), "the trash is flushed");
     }
 
     private async Task VerifyTrashAsync()

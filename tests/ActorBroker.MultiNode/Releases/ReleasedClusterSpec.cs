@@ -39,6 +39,7 @@ public sealed class ReleasedClusterSpec(ITestOutputHelper output)
     {
         cluster.Unpack(fixture);
         var format = cluster.FormatOf(1);
+        Assert.False(ClusterData.HasUnflushedTrash(cluster.Folder));
 
         await cluster.StartAsync(NodePrograms.Current, FixtureCluster.Ids);
 
