@@ -13,7 +13,7 @@ internal static class Program
 
     private static string Usage => $"""
         usage: ActorBroker.Simulation [OPTION VALUE]... [--then [OPTION VALUE]...]...
-          --scenario  a generator: settings, files, upgrade, undo, erase, applications or swarm.
+          --scenario  a generator: settings, files, upgrade, undo, erase, applications, defaults or swarm.
                       All workloads under random faults: faults (the default) or tiered.
                       On 3 nodes or more also {string.Join(", ", Scenarios.Keys)}
           --script    runs the scripts in this file instead
@@ -124,6 +124,7 @@ internal static class Program
             "erase" => runner.RunGenerated(seed => [ErasureGenerator.Generate(seed)]),
             "undo" => runner.RunGenerated(seed => [UndoGenerator.Generate(seed)]),
             "applications" => runner.RunGenerated(seed => [ApplicationGenerator.Generate(seed)]),
+            "defaults" => runner.RunGenerated(seed => [ApplicationGenerator.WithDefaults(seed)]),
             "swarm" => runner.RunGenerated(seed => [SwarmGenerator.Generate(seed)], new PairCoverage()),
             "faults" or "tiered" => runner.RunFullLoad(isTiered: options.Scenario == "tiered"),
             var name => runner.RunScenario(Scenarios.GetValueOrDefault(name) ?? throw options.Invalid("--scenario", "listed by --help")),

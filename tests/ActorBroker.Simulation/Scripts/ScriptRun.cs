@@ -76,7 +76,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         var served = Observe(run.Cluster.Bug);
         var (verbs, writers, readers) = (new Verbs(run), new Writers(run), new Readers(run));
         var (topics, workloads, faults) = (new TopicSteps(run, readers.Tables), new WorkloadSteps(run), new FaultSteps(run, served));
-        var (state, applications) = (new ClientState(run), new ApplicationSteps(run, faults));
+        var (state, applications, recipes) = (new ClientState(run), new ApplicationSteps(run, faults), new RecipeSteps(run));
         var check = new ClusterCheck(run, _verdict = new Verdict(run), writers, readers)
         {
             Faults = faults,
@@ -92,6 +92,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         writers.AddTo(verbs);
         workloads.AddTo(verbs);
         applications.AddTo(verbs);
+        recipes.AddTo(verbs);
         faults.AddTo(verbs);
         check.Undo.AddTo(verbs);
         check.Erasures.AddTo(verbs);
@@ -122,6 +123,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         if (!_verdict.EndsRun && EndsWithCheck)
         {
             await applications.StopAndCheckAsync();
+            await recipes.StopAndCheckAsync();
             await check.RunAsync(isLast: true);
         }
     }

@@ -131,8 +131,11 @@ internal sealed class ApplicationSteps(ScriptContext run, FaultSteps faults)
         return machine;
     }
 
-    private async Task AddMemberAsync(ApplicationModel model) =>
+    private async Task AddMemberAsync(ApplicationModel model)
+    {
         _members.Add(new Member(run, model, await StartMachineAsync(), IsCalmSince));
+        _members[^1].Start();
+    }
 
     /// <summary>The last member is replaced once the cluster is up, as by a deployment.</summary>
     private async Task ReplaceOldestAsync(ApplicationModel model, Func<Member, Task> end)
