@@ -78,5 +78,5 @@ internal static class Ways
 
     /// <summary>Whether a graceful stop promises that each processed record is committed.</summary>
     public static bool CommitsAtStop(this WayToConsume way) =>
-        way is not (WayToConsume.Projection or WayToConsume.ManualCommits);
+        way is not (WayToConsume.Projection or WayToConsume.ManualCommits or WayToConsume.PlainSource);
 }

@@ -86,7 +86,8 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
 
     private static Topology Build()
     {
-        var topology = new Topology(Name).ExactlyOnce();
+        // The clock closes the last windows, whose results the check waits for.
+        var topology = new Topology(Name).ExactlyOnce().IdleAfter(TimeSpan.Zero);
         var changes = topology.Stream<string, string>(Accounts.Topic).KeyBy(change => change.Key, "by-account");
         var counts = changes.Count("changes");
         counts.To(Counts);
