@@ -72,7 +72,7 @@ internal static class ServerProperties
         ("group.share.max.size", "broker.groups.share.members-max"),
         ("group.share.max.share.sessions", "broker.groups.share.sessions-max"),
         ("errors.deadletterqueue.topic.name.prefix", "broker.groups.share.dead-letter-prefix"),
-        ("errors.deadletterqueue.auto.create.topics.enable", "broker.groups.share.auto-create-dead-letter-topics"),
+        ("errors.deadletterqueue.auto.create.topics.enable", NotNeeded),
         ("transaction.state.log.num.partitions", "broker.transactions.state-partitions"),
         ("transaction.max.timeout.ms", "broker.transactions.timeout-max"),
         ("transactional.id.expiration.ms", "broker.transactions.id-expiry"),

@@ -46,10 +46,9 @@ public sealed class ShareGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
     [Fact]
     public async Task Librdkafka_gets_order_per_key_back_off_and_dead_letters_without_a_change()
     {
-        await _node.CreateTopicAsync("dlq.keyed", 1, $"{ShareSettingNames.AcceptsDeadLetters}=true");
         await CreateAsync(
             "keyed", CompressionCodec.None, (ShareSettingNames.Ordering, "key"), (ShareSettingNames.Backoff, "50"),
-            (ShareSettingNames.DeliveryLimit, "2"), (ShareSettingNames.DeadLetterTopic, "dlq.keyed"));
+            (ShareSettingNames.DeliveryLimit, "2"));
 
         var seen = await ConsumeAsync("keyed", "explicit", lag: 0, (value, delivery) => (value, delivery) switch
         {
@@ -62,6 +61,19 @@ public sealed class ShareGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         var letters = await Client.Admin.ReadDeadLettersAsync("dlq.keyed").ToListAsync();
         Assert.Equal([("keyed-0@15", 2), ("keyed-0@25", 1)], letters.Select(letter => (letter.Origin, letter.Attempts)));
         await Eventually.TrueAsync(async () => (await Client.Admin.DescribeGroupAsync("keyed")).State == "Empty");
+    }
+
+    /// <summary>With the back-off of our consumer, the five deliveries would take longer than this test may.</summary>
+    [Fact]
+    public async Task Librdkafka_keeps_the_timing_of_Kafka_and_its_exhausted_record_is_copied()
+    {
+        await CreateAsync("plain", CompressionCodec.None);
+
+        var seen = await ConsumeAsync(
+            "plain", "explicit", lag: 0, (value, _) => value == "07" ? RdKafkaShareConsumer.Release : RdKafkaShareConsumer.Accept);
+
+        Assert.Equal(5, seen.Count(value => value == "07"));
+        Assert.Equal("07"u8.ToArray(), (await Client.Admin.ReadDeadLettersAsync("dlq.plain").SingleAsync()).Value);
     }
 
     /// <summary>Writes one batch, in which a value's last digit is its key.</summary>

@@ -130,7 +130,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             var remedy = await admin.HasDatabaseChangesAsync(topic.Name, ct)
                 ? "these are changes of a database, so do not replay them. Fix the cause, read their table again with `connect snapshot`, "
                     + $"and run `topics delete {topic.Name}`"
-                : $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a consumer group's, name their source "
+                : $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a group's, name their source "
                     + "topic with --to";
             findings.Add(new(
                 "dead-letters", topic.Name,

@@ -49,27 +49,18 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
     private async Task<Finding?> OfDeadLettersAsync(string group, string? topic)
     {
         const string Accepts = $"{ShareSettingNames.AcceptsDeadLetters}=true";
-        if (string.IsNullOrEmpty(topic))
+        if (topic is null || !sample.State.Topics.Any(each => each.Name == topic))
         {
-            // The topic comes first, because failed records would wait for one that is missing.
-            var (text, name) = ($"share group {group} drops rejected and exhausted records", $"dlq.{group}");
-            return sample.State.Topics.Any(each => each.Name == name)
-                ? new("share-drops-records", group, text, "give it a dead-letter topic",
-                    "groups", "config", group, "--config", $"{ShareSettingNames.DeadLetterTopic}={name}")
-                : new("share-drops-records", group, text, "create a dead-letter topic, and check again for the command that assigns it",
-                    "topics", "create", name, "--config", Accepts);
+            return null;    // the broker creates it for the first dead letter
         }
 
-        string[]? settings = sample.State.Topics.Any(each => each.Name == topic)
-            ? [.. (await admin.DescribeConfigsAsync(topic, ct: ct)).Select(setting => $"{setting.Name}={setting.Value}")]
-            : null;
-        var (problem, command, fix) = settings is null ? ("does not exist", "create", Accepts)
-            : !settings.Contains(Accepts, StringComparer.OrdinalIgnoreCase) ? ("does not accept dead letters", "alter", Accepts)
-            : settings.Any(IsCompaction) ? ("is compacted", "alter", "cleanup.policy=delete")
+        string[] settings = [.. (await admin.DescribeConfigsAsync(topic, ct: ct)).Select(setting => $"{setting.Name}={setting.Value}")];
+        var (problem, fix) = !settings.Contains(Accepts, StringComparer.OrdinalIgnoreCase) ? ("does not accept dead letters", Accepts)
+            : settings.Any(IsCompaction) ? ("is compacted", "cleanup.policy=delete")
             : default;
         return problem is null ? null : new("share-dead-letter-topic", group,
             $"{topic} {problem}: failed records of share group {group} wait for it, and fill the lock window",
-            $"{command} the topic", "topics", command, topic, "--config", fix);
+            "alter the topic", "topics", "alter", topic, "--config", fix);
 
         static bool IsCompaction(string setting) =>
             setting.StartsWith("cleanup.policy=", StringComparison.Ordinal) && setting.Contains("compact", StringComparison.Ordinal);

@@ -16,6 +16,7 @@ internal sealed class LockWindow
     private const long NoOffset = -1;
 
     private readonly Dictionary<uint, long> _lastOfKey = [];
+    private readonly HashSet<string> _membersWithBackoff = [];
     private Slot[] _slots = new Slot[16];
     private long _deliveredEnd;
 
@@ -156,6 +157,9 @@ internal sealed class LockWindow
         return NoOffset;
     }
 
+    /// <summary>Until <see cref="ReleaseAll"/>, the records that this member releases or loses get the default back-off.</summary>
+    public void BackOffFor(string member) => _membersWithBackoff.Add(member);
+
     public void Acquire(long offset, string member, long now)
     {
         ref var slot = ref At(offset);
@@ -182,7 +186,15 @@ internal sealed class LockWindow
         {
             for (var offset = Math.Max(range.First, Start); offset <= range.Last; offset++)
             {
-                Apply(ref At(offset), range.TypeAt(offset), now);
+                if (range.IsUnread && range.TypeAt(offset) == AcknowledgeType.Release)
+                {
+                    At(offset).Deliveries--;
+                    Unlock(ref At(offset), RecordState.Available);
+                }
+                else
+                {
+                    Apply(ref At(offset), range.TypeAt(offset), now);
+                }
             }
         }
 
@@ -200,6 +212,7 @@ internal sealed class LockWindow
             }
         }
 
+        _membersWithBackoff.Remove(member);
         Advance();
     }
 
@@ -342,15 +355,16 @@ internal sealed class LockWindow
         }
         else
         {
+            var wait = Config.BackoffAfter(slot.Deliveries, _membersWithBackoff.Contains(slot.Member!));
             Unlock(ref slot, RecordState.Available);
-            SetDue(ref slot, Config.BackoffMs == 0 ? 0 : now + Config.BackoffAfter(slot.Deliveries));
+            SetDue(ref slot, wait == 0 ? 0 : now + wait);
         }
     }
 
     private void Archive(ref Slot slot, RecordState cause)
     {
         HasDeadLetters = true;
-        Unlock(ref slot, Config.DeadLetterTopic.Length > 0 ? cause : RecordState.Finished);
+        Unlock(ref slot, cause);
     }
 
     private void Unlock(ref Slot slot, RecordState state)

@@ -7,6 +7,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
+using ActorBroker.Topics;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
@@ -24,11 +25,24 @@ internal sealed class ShareDeadLetters(
     /// <summary>More than a record's framing and the dead-letter headers need, apart from the names in them.</summary>
     private const int HeaderBytes = 600;
 
+    /// <summary>Only a batch with one record is larger.</summary>
+    private const int BatchBytes = ByteSizes.MiB;
+
+    /// <summary>Encoded as text, a batch of this size still fits the queue of a link between nodes.</summary>
+    private const int RecordBytesMax = 32 * ByteSizes.MiB;
+
+    /// <summary>The limits are explicit, so that they also hold on a node that does not derive them from the first setting. A dead letter
+    /// is flushed before its record is finished, because it may outlive every other copy.</summary>
+    private static readonly ImmutableDictionary<string, string> TopicConfigs = ImmutableDictionary<string, string>.Empty
+        .Add(ShareSettingNames.AcceptsDeadLetters, "true").Add("cleanup.policy", "delete").Add("flush.policy", "before-ack")
+        .Add("retention.ms", "-1").Add("retention.bytes", "-1").Add("max.message.bytes", $"{TopicSetting.BatchBytesMax}");
+
     private readonly List<long> _offsets = [];
     private IReadOnlyList<long> _storing = [];
     private IReadOnlyList<long> _stored = [];
     private byte[]? _batch;
     private long _retryAt;
+    private long _createAt;
 
     /// <summary>Called when a write of the share state begins. A record is dead-lettered only after that write, when it can never be
     /// delivered again.</summary>
@@ -47,15 +61,8 @@ internal sealed class ShareDeadLetters(
 
         (_batch, _stored) = (null, [.. _stored.Where(offset => window.StateOf(offset) != RecordState.Finished)]);
         var topic = window.Config.DeadLetterTopic;
-        if (topic.Length == 0 || _stored.Count == 0)
+        if (_stored.Count == 0 || BatchBytesMax(topic) is not { } bytesMax)
         {
-            _stored.ToList().ForEach(window.Finish);
-            return null;
-        }
-
-        if (BatchBytesMax(topic) is not { } bytesMax)
-        {
-            _retryAt = node.Now + RetryMs;
             return null;
         }
 
@@ -90,33 +97,45 @@ internal sealed class ShareDeadLetters(
         window.Counters.DeadLettered += _offsets.Count;
     }
 
+    public void OnTopicRefused(ControllerRefused refused)
+    {
+        if (refused.Error != ControllerError.TopicExists)
+        {
+            var problem = $"topic {window.Config.DeadLetterTopic} cannot be created: {refused.Message}";
+            history.DeadLettersWait(problem, needsOperator: refused.Error != ControllerError.NotAvailable);
+        }
+    }
+
     /// <returns>Null if the topic cannot take dead letters now.</returns>
     private int? BatchBytesMax(string name)
     {
         var image = node.Metadata.Current;
-        var topic = image.Topic(name);
-        if (topic is null && node.Settings.Shares.CreatesDeadLetterTopics)
+        if (image.Topic(name) is not { } topic)
         {
-            var configs = ImmutableDictionary<string, string>.Empty
-                .Add(ShareSettingNames.AcceptsDeadLetters, "true").Add("cleanup.policy", "delete");
-            node.Metadata.Controller.Tell(new CreateTopic(default, name, -1, -1, [], configs, false, IsInternal: false), self);
+            if (node.Now >= _createAt)
+            {
+                _createAt = node.Now + RetryMs;
+                node.Metadata.Controller.Tell(new CreateTopic(default, name, 1, -1, [], TopicConfigs, false, IsInternal: false), self);
+            }
+
             return null;
         }
 
-        var settings = topic is null ? null : node.TopicDefaults.With(image.ConfigsOf(topic));
-        var problem = topic is null ? $"does not exist: create it with {ShareSettingNames.AcceptsDeadLetters}=true"
-            : !bool.TryParse(topic.Configs.GetValueOrDefault(ShareSettingNames.AcceptsDeadLetters), out var accepts) || !accepts
-                ? $"does not accept them: set its {ShareSettingNames.AcceptsDeadLetters}=true"
-            : settings!.IsCompacted ? "is compacted, and would lose them: set its cleanup.policy=delete"
+        var settings = node.TopicDefaults.With(image.ConfigsOf(topic));
+        var problem = !DeliverySettings.AcceptsDeadLettersIn(topic.Configs)
+            ? $"does not accept them: set its {ShareSettingNames.AcceptsDeadLetters}=true, "
+                + $"or the group's {ShareSettingNames.DeadLetterTopic}"
+            : settings.IsCompacted ? "is compacted, and would lose them: set its cleanup.policy=delete"
             : name == source.Topic ? "is where they came from: use another one"
             : null;
         if (problem is not null)
         {
+            _retryAt = node.Now + RetryMs;
             history.DeadLettersWait($"topic {name} {problem}", needsOperator: true);
             return null;
         }
 
-        return Math.Min(settings!.BatchBytesMax, Math.Min(settings.SegmentBytes, 8 * ByteSizes.MiB));
+        return Math.Min(settings.BatchBytesMax, Math.Min(settings.SegmentBytes, RecordBytesMax));
     }
 
     /// <summary>A record that is too large for the topic, or gone from the log, gets a dead letter that only refers to it and has neither
@@ -125,7 +144,8 @@ internal sealed class ShareDeadLetters(
     private bool TryAdd(BatchWriter writer, long offset, bool isInLog, int bytesMax)
     {
         var (time, copies) = (node.WallTime, isInLog && window.Config.CopiesDeadLetters);
-        var room = bytesMax - writer.SizeInBytes - HeaderBytes - (2 * (Encoding.UTF8.GetByteCount(group) + source.Topic.Length));
+        var room = (writer.Count == 0 ? bytesMax : Math.Min(bytesMax, BatchBytes))
+            - writer.SizeInBytes - HeaderBytes - (2 * (Encoding.UTF8.GetByteCount(group) + source.Topic.Length));
         var batch = copies ? cache.Find(offset) : null;
         if ((copies && batch is null) || (room < 0 && writer.Count > 0))
         {

@@ -6,7 +6,7 @@ using Akka.Event;
 namespace ActorBroker.Shares;
 
 /// <summary>
-/// Reports why a share partition's records are redelivered, archived, skipped or held up: each kind of cause at most once a minute.
+/// Reports why a share partition's records are redelivered, dead-lettered, skipped or held up: each kind at most once a minute.
 /// </summary>
 internal sealed class ShareHistory(ShareServices node, string group, TopicPartition partition, ILoggingAdapter log)
 {
@@ -20,7 +20,7 @@ internal sealed class ShareHistory(ShareServices node, string group, TopicPartit
         member);
 
     public void Exhausted(ShareGroupConfig config) => Add(
-        config.DeadLetterTopic.Length > 0 ? "is dead-lettering records of" : "dropped records of",
+        "is dead-lettering records of",
         $"they were delivered {config.DeliveryLimit} times without being accepted (share.delivery.count.limit)");
 
     /// <summary>Call it before the window follows the log start.</summary>

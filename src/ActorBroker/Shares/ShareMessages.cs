@@ -19,6 +19,9 @@ internal enum AcknowledgeType : sbyte
 /// <summary>Offsets with one <see cref="AcknowledgeType"/> for all, or one each.</summary>
 internal readonly record struct AcknowledgedRange(long First, long Last, IReadOnlyList<sbyte> Types)
 {
+    /// <summary>The released records never reached the application, so their delivery does not count.</summary>
+    public bool IsUnread { get; init; }
+
     public AcknowledgeType TypeAt(long offset) => (AcknowledgeType)Types[Types.Count == 1 ? 0 : (int)(offset - First)];
 }
 
@@ -56,6 +59,9 @@ internal sealed record ServeShare(
 {
     /// <summary>How many sessions share the lock window.</summary>
     public int Fetchers { get; init; }
+
+    /// <summary>The member asks that its failed records back off, unless the group has a back-off of its own.</summary>
+    public bool BacksOff { get; init; }
 }
 
 /// <summary>Command: stop waiting for records for a <see cref="ServeShare"/>.</summary>

@@ -72,7 +72,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         Receive<ShareTick>(_ => OnTick());
         Receive<VerifyClaim>(_ => { _mustWrite = true; });
         Receive<RetireSharePartition>(_ => OnRetire());
-        Receive<ControllerRefused>(refused => _history.DeadLettersWait(refused.Message, needsOperator: false));
+        Receive<ControllerRefused>(refused => _loaded?.DeadLetters.OnTopicRefused(refused));
+        Receive<TopicReady>(_ => BeginRound());
         Receive<IReply>(_ => { });
     }
 
@@ -231,7 +232,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var config = _node.Settings.Shares.Of(_group, image);
+        var config = _node.Settings.Shares.WithDeadLetterTopic(_node.Settings.Shares.Of(_group, image), _group);
         if (config.IsCommittedOnly != _config.IsCommittedOnly)
         {
             _reader.CancelRead();
@@ -288,10 +289,14 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         var state = ShareState.Read(claimed.State) ?? throw new InvalidDataException("the share state is damaged or has a newer format");
         FollowConfig();
-        (_startMax, _isFindingStartMax) = (claimed.StartMax ?? long.MaxValue, claimed.StartedAtMs is not null);
+        (_startMax, _isFindingStartMax) = (claimed.StartMax ?? long.MaxValue, claimed.StartedAtMs > TopicStart.Earliest);
         if (state.Start >= 0)
         {
             Load(state);
+        }
+        else if (claimed.StartedAtMs == TopicStart.Earliest)
+        {
+            _reader.FindLogStart();
         }
         else if (claimed.StartedAtMs is { } since)
         {

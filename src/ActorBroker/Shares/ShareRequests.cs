@@ -43,6 +43,11 @@ internal sealed class ShareRequests(IActorRef self)
         foreach (var request in _arrived)
         {
             var command = request.Command;
+            if (command.BacksOff)
+            {
+                window.BackOffFor(command.Member);
+            }
+
             if (window.Acknowledge(command.Member, command.Acknowledged.AsSpan(), now) is { } error)
             {
                 request.Reply = request.Reply with { AcknowledgeError = error };

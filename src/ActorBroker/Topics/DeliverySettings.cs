@@ -43,15 +43,25 @@ internal sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string De
         // MakesWait selects the settings that delay a topic's records.
         configs.Keys.Where(key => LinkNames.IsSetting(key) || (MakesWait(key) && (key, configs[key]) != (Delay, "0"))
                 || (key == TableNames.Enable && TableSettings.IsEnabledIn(configs)) || ValidationSettings.HasEffect(key, configs[key])
-                || KeySettings.HasEffect(key, configs[key]))
+                || KeySettings.HasEffect(key, configs[key])
+                || (key == ShareSettingNames.AcceptsDeadLetters && AcceptsDeadLettersIn(configs)))
             .Min(StringComparer.Ordinal) is { } name
             ? $"{name} can only be set for a single topic, and not for an internal one."
             : null;
 
+    internal static bool AcceptsDeadLettersIn(ImmutableDictionary<string, string> configs) =>
+        bool.TryParse(configs.GetValueOrDefault(ShareSettingNames.AcceptsDeadLetters), out var accepts) && accepts;
+
+    /// <remarks>Settings are applied in the order of their names, so a dead-letter topic's own limits override the ones set here.</remarks>
     internal static IEnumerable<TopicSetting> All() => Define().Append(
         new TopicSetting(
             ShareSettingNames.AcceptsDeadLetters, TopicSettingType.Boolean, "it must be true or false",
-            "Share groups may write their dead letters to this topic.", (s, text) => bool.TryParse(text, out _) ? s : null, _ => "false"));
+            "Share groups may write their dead letters to this topic. It then has no retention and the largest max.message.bytes, "
+                + "unless it sets them itself.",
+            (s, text) => !bool.TryParse(text, out var accepts) ? null
+                : accepts ? s with { RetentionAge = null, RetentionBytes = null, BatchBytesMax = TopicSetting.BatchBytesMax }
+                : s,
+            _ => "false"));
 
     /// <summary>Returns the conflict between the settings, or null.</summary>
     /// <param name="configs">The topic's overrides.</param>

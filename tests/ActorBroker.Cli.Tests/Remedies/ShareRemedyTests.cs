@@ -6,40 +6,21 @@ namespace ActorBroker.Cli.Tests.Remedies;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ShareRemedyTests : RemedyFixture, IDisposable
 {
-    private const string DeadLetterTopic = "errors.deadletterqueue.topic.name=dlq.jobs";
-
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
 
     public void Dispose() => _timeout.Dispose();
 
-    [Fact]
-    [Trait("Remedy", "share-drops-records")]
-    public async Task A_group_gets_its_dead_letter_topic_without_ever_waiting_for_it()
-    {
-        await StartGroupAsync();
-
-        await User.FollowAsync("share-drops-records", "jobs", "topics create dlq.jobs");
-        await Cluster.SucceedAsync("doctor --strict");
-        await User.FollowAsync("share-drops-records", "jobs", "groups config jobs");
-
-        await ExpectRecoveredAsync();
-        await RejectFirstAsync();
-        await ExpectDeadLetterAsync();
-    }
-
     [Theory]
     [Trait("Remedy", "share-dead-letter-topic")]
-    [InlineData(null, "topics create")]
-    [InlineData("retention.ms=-1", "topics alter")]
-    [InlineData("errors.deadletterqueue.group.enable=true --config cleanup.policy=compact", "topics alter")]
-    public async Task A_rejected_record_waits_until_the_dead_letter_topic_takes_it(string? setting, string command)
+    [InlineData("retention.ms=-1")]
+    [InlineData("errors.deadletterqueue.group.enable=true --config cleanup.policy=compact")]
+    public async Task A_rejected_record_waits_until_the_dead_letter_topic_takes_it(string setting)
     {
         await StartGroupAsync();
-        if (setting is not null) await Cluster.SucceedAsync($"topics create dlq.jobs --config {setting}");
-        await Cluster.SucceedAsync($"groups config jobs --config {DeadLetterTopic}");
+        await Cluster.SucceedAsync($"topics create dlq.jobs --config {setting}");
         await RejectFirstAsync();
 
-        await User.FollowAsync("share-dead-letter-topic", "jobs", command);
+        await User.FollowAsync("share-dead-letter-topic", "jobs", "topics alter");
 
         await ExpectDeadLetterAsync();
         await User.FollowAsync("dead-letters", "dlq.jobs", "dead-letters list");

@@ -19,7 +19,7 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
         broker.log { flush-policy = before-ack, segment-age = 10s }
         broker.groups { offsets-partitions = 1, share { record-lock-duration = 1s, heartbeat-interval = 1s, session-timeout = 5s } }
         broker.partition.idle-timeout = 15s
-        broker.groups.share { record-locks-max = 100, auto-create-dead-letter-topics = on }
+        broker.groups.share.record-locks-max = 100
         """;
 
     private const string Name = "jobs";
@@ -39,11 +39,8 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
         await Client.Admin.CreateTopicAsync(new NewTopic(Name, 1, 3));
         await Client.Admin.AlterGroupConfigsAsync(Name, new Dictionary<string, string>
         {
-            [ShareSettingNames.OffsetReset] = "earliest",
             [ShareSettingNames.Ordering] = _checker.IsOrdered ? "key" : "none",
             [ShareSettingNames.Backoff] = $"{ShareChecker.BackoffMs}",
-            [ShareSettingNames.DeadLetterTopic] = DeadLetters,
-            [ShareSettingNames.DeadLetterCopy] = "true",
         });
         var stopped = new StoppedShareGroup(World, Client, Report);
         await stopped.BeginAsync();

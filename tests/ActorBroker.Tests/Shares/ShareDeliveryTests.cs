@@ -22,7 +22,7 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
         Assert.Equal(ErrorCode.None, await one.TryAsync(false, (0, 2, [1, 2, 3])));
 
         Assert.Equal("b2", await two.FetchAsync());
-        Assert.Equal((1, 2), await node.OffsetAsync("basic"));
+        await node.UntilOffsetAsync("basic", 1, 2);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
     }
 
     [Fact]
-    public async Task Poison_record_is_finally_delivered_alone_and_archived()
+    public async Task Poison_record_is_finally_delivered_alone_and_not_again()
     {
         await node.CreateAsync("poison", ["a", "b", "c", "d"]);
         foreach (var (i, expected) in "a1 b1 c1 d1,a2 b2 c2 d2,a3 b3 c3 d3,a4 b4,a5,b5,c4 d4".Split(',').Index())
@@ -196,9 +196,9 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
     }
 
     [Fact]
-    public async Task Read_committed_waits_for_open_transactions_and_skips_aborted_ones()
+    public async Task A_group_waits_for_open_transactions_and_skips_aborted_ones()
     {
-        await node.CreateAsync("txn", ["a"], (ShareSettingNames.IsolationLevel, "read_committed"));
+        await node.CreateAsync("txn", ["a"]);
         var producer = new TransactionalClient(node.Client, "txn");
         Assert.Equal(ErrorCode.None, await producer.BeginAsync());
         await producer.AddAsync("txn");
@@ -227,20 +227,16 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
     }
 
     [Fact]
-    public async Task Dead_letters_wait_for_their_topic_and_omit_a_copy_that_is_too_large()
+    public async Task A_dead_letter_omits_a_copy_that_exceeds_the_limit_that_its_topic_was_given()
     {
-        await node.CreateAsync(
-            "dead", ["a", new('b', 3000)], (ShareSettingNames.DeadLetterTopic, "dlq.dead"), (ShareSettingNames.DeadLetterCopy, "true"));
+        await node.Client.CreateTopicAsync("dlq.own", 1, (ShareSettingNames.AcceptsDeadLetters, "true"), ("max.message.bytes", "2000"));
+        await node.CreateAsync("dead", ["a", new('b', 3000)], (ShareSettingNames.DeadLetterTopic, "dlq.own"));
         using var member = await node.ConnectAsync("dead");
         await member.FetchAsync();
         await member.AcknowledgeAsync(0, 1, AcknowledgeType.Reject);
-        Assert.Equal((0, 2), await node.OffsetAsync("dead"));
 
-        await node.Client.CreateTopicAsync("dlq.dead", 1, (ShareSettingNames.AcceptsDeadLetters, "true"), ("max.message.bytes", "2000"));
-        node.Clock.Advance(TimeSpan.FromSeconds(2));
-
-        await Eventually.TrueAsync(async () => await node.OffsetAsync("dead") == (2, 0));
-        Assert.Equal(["a", ""], await node.Client.ConsumeAsync("dlq.dead", 0));
+        await node.UntilOffsetAsync("dead", 2, 0);
+        Assert.Equal(["a", ""], await node.Client.ConsumeAsync("dlq.own", 0));
     }
 
     [Fact]

@@ -69,13 +69,21 @@ public sealed class ShareNode : IAsyncLifetime
         return (partition.StartOffset, partition.Lag);
     }
 
-    internal Task<ShareGroupHeartbeatResponse> HeartbeatAsync(string name, string member, int epoch) =>
+    /// <summary>Moves the clock meanwhile, because dead letters are retried by it.</summary>
+    internal Task UntilOffsetAsync(string name, long start, long lag) => Eventually.TrueAsync(async () =>
+    {
+        Clock.Advance(TimeSpan.FromMilliseconds(100));
+        return await OffsetAsync(name) == (start, lag);
+    });
+
+    internal Task<ShareGroupHeartbeatResponse> HeartbeatAsync(string name, string member, int epoch, bool startsAtEarliest = false) =>
         Client.AskAsync<ShareGroupHeartbeatResponse>(
             new ShareGroupHeartbeatRequest
             {
                 GroupId = name,
                 MemberId = member,
                 MemberEpoch = epoch,
+                StartsAtEarliest = startsAtEarliest,
                 SubscribedTopicNames = epoch == 0 ? [name] : null,
             },
             1);

@@ -81,9 +81,26 @@ public sealed class ShareStartTests : IAsyncLifetime, IDisposable
         Assert.Equal("a1", await FetchAsync(0));
     }
 
-    private async Task JoinAndLeaveAsync()
+    [Theory]
+    [InlineData(true, "old1")]
+    [InlineData(false, "new1")]
+    public async Task The_first_member_decides_where_the_group_starts(bool isFirstFromEarliest, string first)
     {
-        await Eventually.TrueAsync(async () => (await _node.HeartbeatAsync(Name, "m", 0)).ErrorCode == 0);
+        await _node.Client.CreateTopicAsync(Name, 1);
+        await _node.Client.ProduceAsync(Name, 0, "old");
+        await JoinAndLeaveAsync(isFirstFromEarliest);
+        await _node.DisposeAsync();
+        await _node.InitializeAsync();
+
+        await _node.Client.ProduceAsync(Name, 0, "new");
+        await JoinAndLeaveAsync(!isFirstFromEarliest);
+
+        Assert.Equal(first, (await FetchAsync(0)).Split(' ')[0]);
+    }
+
+    private async Task JoinAndLeaveAsync(bool startsAtEarliest = false)
+    {
+        await Eventually.TrueAsync(async () => (await _node.HeartbeatAsync(Name, "m", 0, startsAtEarliest)).ErrorCode == 0);
         Assert.Equal(0, (await _node.HeartbeatAsync(Name, "m", -1)).ErrorCode);
     }
 

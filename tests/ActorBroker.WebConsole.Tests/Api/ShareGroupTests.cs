@@ -1,7 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
@@ -14,8 +13,6 @@ public sealed class ShareGroupTests(ConsoleFixture fixture)
         var cluster = await fixture.UnsecuredAsync();
         await cluster.CreateAsync("chores");
         await cluster.SendAsync(TestCluster.Record("chores", null, "a"), TestCluster.Record("chores", null, "b"));
-        await cluster.Admin.CreateTopicAsync(new NewTopic("dlq.chores", 1, Configs: Setting(ShareSettingNames.AcceptsDeadLetters, "true")));
-        await cluster.Admin.AlterGroupConfigsAsync("chores", Setting(ShareSettingNames.DeadLetterTopic, "dlq.chores"));
         await cluster.Admin.AlterShareGroupOffsetsAsync("chores", new Dictionary<TopicPartition, Offset> { [new("chores", 0)] = new(0) });
 
         await cluster.Api.SendAsync("PUT", "groups/chores/offsets/chores", new Dictionary<int, long> { [0] = 1 });
@@ -29,11 +26,9 @@ public sealed class ShareGroupTests(ConsoleFixture fixture)
             (await consumer.ReceiveAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60)))!.Reject();
         }
 
-        await Eventually.TrueAsync(async () => (await cluster.ValuesAsync("dlq.chores")).Length == 1);
+        await Eventually.TrueAsync(async () => (await cluster.Admin.ShareGroupOffsetsAsync("chores")).Values.Any(each => each.Lag == 0));
         await cluster.Api.SendAsync("POST", "dead-letters/dlq.chores/replay/chores", new { });
         Assert.Equal(["a", "b", "b"], await cluster.ValuesAsync("chores"));
         await cluster.Api.SendAsync("DELETE", "groups/chores");
     }
-
-    private static Dictionary<string, string> Setting(string name, string value) => new() { [name] = value };
 }

@@ -149,6 +149,18 @@ internal static class KafkaCases
         new(new MetadataRequest { Topics = [new() { Name = TrashNames.HiddenNameOf("t", Guid.Empty) }] }, 9, new Needs("Describe Topic t")),
         new(new ListPartitionReassignmentsRequest { IncludeHiddenTopics = true }, 0, new Needs("Describe Cluster")),
         new(new ConsumerGroupHeartbeatRequest { GroupId = "g", EndsWithConnection = true }, 0, new Needs("Read Group g")),
+        new(new ShareGroupHeartbeatRequest { GroupId = "g", StartsAtEarliest = true }, 1, new Needs("Read Group g")),
+        new(new ShareFetchRequest
+        {
+            GroupId = "g",
+            BacksOff = true,
+            Topics = [new() { Partitions = [new() { AcknowledgementBatches = [new() { IsUnread = true }] }] }],
+        }, 2, new Needs("Read Group g"), "TakesBackUnread"),
+        new(new ShareAcknowledgeRequest
+        {
+            GroupId = "g",
+            Topics = [new() { Partitions = [new() { AcknowledgementBatches = [new() { IsUnread = true }] }] }],
+        }, 2, new Needs("Read Group g")),
         new(new UnregisterBrokerRequest { BrokerId = 9, MayLoseData = true }, 0, new Needs("Alter Cluster")),
         new(new DescribeUserScramCredentialsRequest { IncludeVerifiers = true }, 0, new Needs("Alter Cluster"), "Verifier"),
         new(new AlterUserScramCredentialsRequest { Upsertions = [new() { Name = "u", Verifier = "v" }] }, 0, new Needs("Alter Cluster")),

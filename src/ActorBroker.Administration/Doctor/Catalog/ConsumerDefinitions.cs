@@ -74,17 +74,12 @@ internal static class ConsumerDefinitions
             """),
         new("share-dead-letter-topic", Warning, "share-groups.md#dead-letters",
             """
-            A share group's dead-letter topic is missing or cannot take its records. Failed records wait for it, and are not lost, but they
-            fill the lock window.
-            """,
-            "Create or alter the topic with the command that `actorbroker doctor` prints."),
-        new("share-drops-records", Advice, "share-groups.md#dead-letters",
-            """
-            A share group has no dead-letter topic, so it skips rejected and exhausted records. They stay in their topic, but nothing marks
-            them.
+            A share group's dead-letter topic cannot take its records. Failed records wait for it, and are not lost, but they fill the lock
+            window.
             """,
             """
-            Run the command that `actorbroker doctor` prints, which creates a dead-letter topic, and then the next one, which assigns it.
+            Alter the topic with the command that `actorbroker doctor` prints. If the topic has another purpose, name a different one in
+            the group's `errors.deadletterqueue.topic.name`.
             """),
     ];
 }

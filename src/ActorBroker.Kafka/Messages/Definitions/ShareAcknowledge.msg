@@ -11,6 +11,7 @@ request ShareAcknowledgeRequest key=79 versions=1-2 flexible=0+
         FirstOffset int64 0+
         LastOffset int64 0+
         AcknowledgeTypes []int8 0+
+        IsUnread bool 0+ tag=1000:0+ default=false
 
 response ShareAcknowledgeResponse key=79 versions=1-2 flexible=0+
   ThrottleTimeMs int32 0+

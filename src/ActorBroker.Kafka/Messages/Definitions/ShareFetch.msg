@@ -17,9 +17,11 @@ request ShareFetchRequest key=78 versions=1-2 flexible=0+
         FirstOffset int64 0+
         LastOffset int64 0+
         AcknowledgeTypes []int8 0+
+        IsUnread bool 0+ tag=1000:0+ default=false
   ForgottenTopicsData []ForgottenTopic 0+
     TopicId uuid 0+
     Partitions []int32 0+
+  BacksOff bool 0+ tag=1000:0+ default=false
 
 response ShareFetchResponse key=78 versions=1-2 flexible=0+
   ThrottleTimeMs int32 0+
@@ -47,3 +49,4 @@ response ShareFetchResponse key=78 versions=1-2 flexible=0+
     Host string 0+
     Port int32 0+
     Rack string 0+ null=0+ default=null
+  TakesBackUnread bool 0+ tag=1000:0+ default=false

@@ -4,6 +4,7 @@ request ShareGroupHeartbeatRequest key=76 versions=1 flexible=0+
   MemberEpoch int32 0+
   RackId string 0+ null=0+ default=null
   SubscribedTopicNames []string 0+ null=0+ default=null
+  StartsAtEarliest bool 0+ tag=1000:0+ default=false
 
 response ShareGroupHeartbeatResponse key=76 versions=1 flexible=0+
   ThrottleTimeMs int32 0+

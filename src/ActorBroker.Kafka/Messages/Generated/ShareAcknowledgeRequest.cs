@@ -203,6 +203,8 @@ internal sealed class ShareAcknowledgeRequest : IRequest
 
         public List<sbyte> AcknowledgeTypes { get => _acknowledgeTypes ??= []; set => _acknowledgeTypes = value; }
 
+        public bool IsUnread { get; set; }
+
         public static AcknowledgementBatch Read(ref WireReader reader, short version)
         {
             var message = new AcknowledgementBatch();
@@ -228,7 +230,22 @@ internal sealed class ShareAcknowledgeRequest : IRequest
                 }
             }
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 1000:
+                        message.IsUnread = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -245,7 +262,21 @@ internal sealed class ShareAcknowledgeRequest : IRequest
                 writer.WriteInt8(element);
             }
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (IsUnread)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (IsUnread)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.IsUnread);
+                });
+            }
+
 
         }
     }

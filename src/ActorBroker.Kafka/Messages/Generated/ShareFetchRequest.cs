@@ -42,6 +42,8 @@ internal sealed class ShareFetchRequest : IRequest
 
     public List<ForgottenTopic> ForgottenTopicsData { get => _forgottenTopicsData ??= []; set => _forgottenTopicsData = value; }
 
+    public bool BacksOff { get; set; }
+
     public static ShareFetchRequest Read(ref WireReader reader, short version)
     {
         if (version < 1 || version > 2)
@@ -112,7 +114,22 @@ internal sealed class ShareFetchRequest : IRequest
             }
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.BacksOff = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -157,7 +174,21 @@ internal sealed class ShareFetchRequest : IRequest
             element.Write(writer, version);
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (BacksOff)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (BacksOff)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.BacksOff);
+            });
+        }
+
 
     }
 
@@ -273,6 +304,8 @@ internal sealed class ShareFetchRequest : IRequest
 
         public List<sbyte> AcknowledgeTypes { get => _acknowledgeTypes ??= []; set => _acknowledgeTypes = value; }
 
+        public bool IsUnread { get; set; }
+
         public static AcknowledgementBatch Read(ref WireReader reader, short version)
         {
             var message = new AcknowledgementBatch();
@@ -298,7 +331,22 @@ internal sealed class ShareFetchRequest : IRequest
                 }
             }
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 1000:
+                        message.IsUnread = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -315,7 +363,21 @@ internal sealed class ShareFetchRequest : IRequest
                 writer.WriteInt8(element);
             }
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (IsUnread)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (IsUnread)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.IsUnread);
+                });
+            }
+
 
         }
     }

@@ -30,6 +30,8 @@ internal sealed class ShareFetchResponse : IResponse
 
     public List<NodeEndpoint> NodeEndpoints { get => _nodeEndpoints ??= []; set => _nodeEndpoints = value; }
 
+    public bool TakesBackUnread { get; set; }
+
     public static ShareFetchResponse Read(ref WireReader reader, short version)
     {
         if (version < 1 || version > 2)
@@ -82,7 +84,22 @@ internal sealed class ShareFetchResponse : IResponse
             }
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.TakesBackUnread = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -109,7 +126,21 @@ internal sealed class ShareFetchResponse : IResponse
             element.Write(writer, version);
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (TakesBackUnread)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (TakesBackUnread)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.TakesBackUnread);
+            });
+        }
+
 
     }
 

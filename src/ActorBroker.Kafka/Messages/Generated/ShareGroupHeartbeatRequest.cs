@@ -24,6 +24,8 @@ internal sealed class ShareGroupHeartbeatRequest : IRequest
 
     public List<string>? SubscribedTopicNames { get; set; }
 
+    public bool StartsAtEarliest { get; set; }
+
     public static ShareGroupHeartbeatRequest Read(ref WireReader reader, short version)
     {
         if (version < 1 || version > 1)
@@ -58,7 +60,22 @@ internal sealed class ShareGroupHeartbeatRequest : IRequest
             }
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.StartsAtEarliest = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -86,7 +103,21 @@ internal sealed class ShareGroupHeartbeatRequest : IRequest
             }
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (StartsAtEarliest)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (StartsAtEarliest)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.StartsAtEarliest);
+            });
+        }
+
 
     }
 }

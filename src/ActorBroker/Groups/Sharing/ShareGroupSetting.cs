@@ -28,12 +28,13 @@ internal sealed record ShareGroupSetting(
     public static readonly ImmutableArray<ShareGroupSetting> All =
     [
         new(ShareSettingNames.OffsetReset, TopicSettingType.Text, "latest, earliest, or an ISO 8601 duration as in by_duration:PT1H",
-            "Where a share group starts in a partition that it has not read.", WithReset, c => c.OffsetReset),
+            "Where a share group starts in a topic. Unless it is set, ActorBroker's own consumer starts at the earliest record.",
+            WithReset, c => c.OffsetReset),
         Either(ShareSettingNames.IsolationLevel, "read_uncommitted", "read_committed", "Whether open and aborted transactions are read.",
             (c, v) => c with { IsCommittedOnly = v }, c => c.IsCommittedOnly),
         Number(ShareSettingNames.LockDuration, 1000, LockMsMax, "A record that is not acknowledged or renewed in this time is released.",
             (c, v) => c with { LockMs = v }, c => c.LockMs),
-        Number(ShareSettingNames.DeliveryLimit, 2, DeliveriesMax, "Deliveries after which a record is archived or dead-lettered.",
+        Number(ShareSettingNames.DeliveryLimit, 2, DeliveriesMax, "Deliveries after which a record is dead-lettered.",
             (c, v) => c with { DeliveryLimit = v }, c => c.DeliveryLimit),
         Number(ShareSettingNames.LocksMax, 100, ShareState.WindowMax, "Offsets that can be delivered from the first unfinished record on.",
             (c, v) => c with { LocksMax = v }, c => c.LocksMax),
@@ -45,17 +46,19 @@ internal sealed record ShareGroupSetting(
             (c, v) => c with { HeartbeatMs = v }, c => c.HeartbeatMs),
         Number(ShareSettingNames.AssignmentInterval, 0, IntervalMsMax, "Shortest time between two assignments.",
             (c, v) => c with { AssignmentMs = v }, c => c.AssignmentMs),
-        Number(ShareSettingNames.Backoff, 0, BackoffMsMax, "The wait before a record's second delivery, doubled for each later one.",
+        Number(ShareSettingNames.Backoff, ShareGroupConfig.BackoffByClient, BackoffMsMax,
+            "The wait before a record's second delivery, doubled for each later one. -1: 1, 4, 16 s and so on after a failure in "
+                + "ActorBroker's own consumer, and none in Kafka's clients.",
             (c, v) => c with { BackoffMs = v }, c => c.BackoffMs),
-        Number(ShareSettingNames.BackoffMax, 0, BackoffMsMax, "The wait before a redelivery stops doubling here.",
+        Number(ShareSettingNames.BackoffMax, 0, BackoffMsMax, "The wait before a redelivery stops growing here.",
             (c, v) => c with { BackoffMaxMs = v }, c => c.BackoffMaxMs),
         Either(ShareSettingNames.Ordering, "none", "key", "With key, a record waits until the earlier ones with its key are finished.",
             (c, v) => c with { OrdersByKey = v }, c => c.OrdersByKey),
         new(ShareSettingNames.DeadLetterTopic, TopicSettingType.Text,
             $"empty, or a topic name that does not begin with {InternalNames.Prefix}",
-            "The topic for rejected and exhausted records. Empty: they are dropped.",
-            (c, v) => v.Length == 0 || (TopicNames.Validate(v) is null && !InternalNames.HasPrefix(v))
-                ? c with { DeadLetterTopic = v }
+            "The topic for rejected and exhausted records, which is created when it is needed. Empty: the default.",
+            (c, v) => v.Length == 0 ? c
+                : TopicNames.Validate(v) is null && !InternalNames.HasPrefix(v) ? c with { DeadLetterTopic = v }
                 : null,
             c => c.DeadLetterTopic),
         Either(ShareSettingNames.DeadLetterCopy, "false", "true", "Whether a dead letter contains the record, or only refers to it.",

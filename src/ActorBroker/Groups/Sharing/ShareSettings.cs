@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Groups.Sharing;
 
@@ -14,9 +15,7 @@ internal sealed record ShareSettings
 
     public long CacheBytesMax { get; init; } = 64 * ByteSizes.MiB;
 
-    public string DeadLetterPrefix { get; init; } = "dlq.";
-
-    public bool CreatesDeadLetterTopics { get; init; }
+    public string DeadLetterPrefix { get; init; } = ShareDeadLetterTopics.Prefix;
 
     public static ShareSettings Read(SettingsReader at)
     {
@@ -36,7 +35,6 @@ internal sealed record ShareSettings
             SessionsMax = at.Count("sessions-max", 1, 100_000),
             CacheBytesMax = at.Bytes("cache-bytes-max", 0, 16L * ByteSizes.GiB),
             DeadLetterPrefix = at.Text("dead-letter-prefix"),
-            CreatesDeadLetterTopics = at.Flag("auto-create-dead-letter-topics"),
         };
 
         int Milliseconds(string name, int min, int max) =>
@@ -47,17 +45,28 @@ internal sealed record ShareSettings
     public ShareGroupConfig Of(string group, ClusterImage image) => image.GroupConfigs.GetValueOrDefault(group)?.Share is { } own
         ? own.Aggregate(Defaults, static (config, each) => ShareGroupSetting.Find(each.Key)?.Apply(config, each.Value) ?? config)
         : Defaults;
+
+    /// <summary>Separate from <see cref="Of"/>, which every request calls.</summary>
+    public ShareGroupConfig WithDeadLetterTopic(ShareGroupConfig config, string group) =>
+        config.DeadLetterTopic.Length > 0
+            ? config
+            : config with { DeadLetterTopic = ShareDeadLetterTopics.NameOf(group, DeadLetterPrefix) };
 }
 
 /// <summary>The settings in force for one share group. <see cref="ShareGroupSetting"/> describes them.</summary>
 internal sealed record ShareGroupConfig
 {
+    /// <summary>The <see cref="BackoffMs"/> with which only the members that ask for a back-off get one.</summary>
+    public const int BackoffByClient = -1;
+
+    private const int FirstBackoffMs = 1000;
+
     public string OffsetReset { get; init; } = "latest";
 
     /// <summary>The duration of a <c>by_duration</c> reset.</summary>
     public TimeSpan? ResetAge { get; init; }
 
-    public bool IsCommittedOnly { get; init; }
+    public bool IsCommittedOnly { get; init; } = true;
 
     public int LockMs { get; init; } = 30_000;
 
@@ -73,17 +82,28 @@ internal sealed record ShareGroupConfig
 
     public int AssignmentMs { get; init; } = 1000;
 
-    public int BackoffMs { get; init; }
+    public int BackoffMs { get; init; } = BackoffByClient;
 
     public int BackoffMaxMs { get; init; } = 300_000;
 
     public bool OrdersByKey { get; init; }
 
+    /// <summary>Empty until <see cref="ShareSettings.WithDeadLetterTopic"/> has named the default one.</summary>
     public string DeadLetterTopic { get; init; } = "";
 
-    public bool CopiesDeadLetters { get; init; }
+    public bool CopiesDeadLetters { get; init; } = true;
 
-    public long BackoffAfter(int deliveries) => (long)new ExponentialBackoff(
-        TimeSpan.FromMilliseconds(BackoffMs), TimeSpan.FromMilliseconds(Math.Max(BackoffMs, BackoffMaxMs)))
-        .Doubled(Math.Max(0, deliveries - 1)).TotalMilliseconds;
+    /// <summary>The wait in milliseconds after a failed delivery. The default one grows fourfold, so that the five deliveries of a record
+    /// outlast an outage of a minute.</summary>
+    /// <param name="isWanted">The member that held the record has asked for a back-off.</param>
+    public long BackoffAfter(int deliveries, bool isWanted) => BackoffMs switch
+    {
+        > 0 => Doubled(BackoffMs, deliveries - 1),
+        BackoffByClient when isWanted => Math.Min(BackoffMaxMs, Doubled(FirstBackoffMs, 2 * (deliveries - 1))),
+        _ => 0,
+    };
+
+    private long Doubled(int firstMs, int times) => (long)new ExponentialBackoff(
+        TimeSpan.FromMilliseconds(firstMs), TimeSpan.FromMilliseconds(Math.Max(firstMs, BackoffMaxMs)))
+        .Doubled(Math.Max(0, times)).TotalMilliseconds;
 }

@@ -7,6 +7,10 @@ namespace ActorBroker.Groups.Sharing;
 /// <param name="Ends">The end offset of each partition; −1 if it is unknown.</param>
 internal sealed record TopicStart(Guid TopicId, long StartedAtMs, long[] Ends)
 {
+    /// <summary>The <see cref="StartedAtMs"/> of a group that reads the topic from its beginning. Its <see cref="Ends"/> are unknown.
+    /// </summary>
+    public const long Earliest = 1;
+
     public bool HasStarted => StartedAtMs > 0;
 
     /// <summary>The highest offset at which the group may start a partition, or null if that is unknown. All records of an added

@@ -20,8 +20,8 @@ internal sealed class ShareAcknowledgeHandler() : RequestHandler<ShareAcknowledg
             {
                 var part = operation.ForPartition(new(topic.TopicId, partition.PartitionIndex));
                 named.Add(part);
-                part.Acknowledged.AddRange(
-                    partition.AcknowledgementBatches.Select(b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)));
+                part.Acknowledged.AddRange(partition.AcknowledgementBatches.Select(
+                    b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes) { IsUnread = b.IsUnread }));
             }
         }
 

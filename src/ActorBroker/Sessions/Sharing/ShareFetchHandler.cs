@@ -17,6 +17,7 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
             request, body.GroupId, body.MemberId, body.ShareSessionEpoch, (error, parts) => Response(request.Node, body, error, parts))
         {
             IsRenewal = body.IsRenewAck,
+            BacksOff = body.BacksOff,
             Budget = BudgetOf(request, body),
             Wait = TimeSpan.FromMilliseconds(Math.Clamp(body.MaxWaitMs, 0, request.Node.Settings.FetchWaitMax.TotalMilliseconds)),
             BytesMin = body.MinBytes,
@@ -26,7 +27,8 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
         {
             topic.Partitions.ForEach(
                 partition => operation.ForPartition(new(topic.TopicId, partition.PartitionIndex)).Acknowledged.AddRange(
-                partition.AcknowledgementBatches.Select(b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes))));
+                partition.AcknowledgementBatches.Select(
+                    b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes) { IsUnread = b.IsUnread })));
         }
 
         operation.Start(
@@ -62,6 +64,7 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
             ErrorCode = (short)(error?.Code ?? ErrorCode.None),
             ErrorMessage = error?.Message,
             AcquisitionLockTimeoutMs = error is null ? ShareOperation.LockMsOf(node, body.GroupId) : 0,
+            TakesBackUnread = body.BacksOff && error is null,
             Responses =
             [
                 .. reported.GroupBy(part => part.Partition.TopicId, DataOf)

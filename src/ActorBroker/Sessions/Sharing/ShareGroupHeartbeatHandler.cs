@@ -26,7 +26,10 @@ internal sealed class ShareGroupHeartbeatHandler() : RequestHandler<ShareGroupHe
                 request.SubRequestId(0), body.GroupId, body.MemberId, body.MemberEpoch, request.Header.ClientId ?? "", request.Client,
                 body.RackId,
                 topics is null ? null : [.. topics.Order(StringComparer.Ordinal)]);
-            new ShareHeartbeatOperation(request, beat, responded => Response(body, responded), Refusal).Start();
+            new ShareHeartbeatOperation(request, beat, responded => Response(body, responded), Refusal)
+            {
+                StartsAtEarliest = body.StartsAtEarliest,
+            }.Start();
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Groups;
 using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages.Delivery;
 using ActorBroker.Sessions.Handlers.ConsumerGroups;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Shares;
@@ -22,6 +23,10 @@ internal sealed class ShareHeartbeatOperation(
     private ShareHeartbeatResponded? _responded;
     private GroupError _error;
     private int _lookedUp;
+
+    /// <summary>The member wants the existing records of the topics that it adds to the group. The group's setting overrides that.
+    /// </summary>
+    public bool StartsAtEarliest { get; init; }
 
     protected override IResponse Response => _error == GroupError.None ? response(_responded!) : refusal(_error);
 
@@ -70,12 +75,15 @@ internal sealed class ShareHeartbeatOperation(
     private void LookUp(ImmutableArray<string> topics)
     {
         var (node, image) = (Request.Node, Request.Node.Metadata.Current);
+        var isFromEarliest = StartsAtEarliest
+            && image.GroupConfigs.GetValueOrDefault(beat.GroupId)?.Share?.ContainsKey(ShareSettingNames.OffsetReset) != true;
+        var since = isFromEarliest ? TopicStart.Earliest : Math.Max(TopicStart.Earliest, node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
         foreach (var name in topics)
         {
             var topic = image.Topic(name);
             long[] ends = [.. Enumerable.Repeat(-1L, topic?.Partitions.Length ?? 0)];
-            _starts[name] = new TopicStart(topic?.Id ?? Guid.Empty, Math.Max(1, node.Clock.GetUtcNow().ToUnixTimeMilliseconds()), ends);
-            foreach (var led in Enumerable.Range(0, ends.Length)
+            _starts[name] = new TopicStart(topic?.Id ?? Guid.Empty, since, ends);
+            foreach (var led in Enumerable.Range(0, isFromEarliest ? 0 : ends.Length)
                 .GroupBy(number => CurrentLeaders.Of(node, image, topic!, topic!.Partitions[number]).Leader))
             {
                 var subRequest = FirstLookupPart + _lookups.Count;

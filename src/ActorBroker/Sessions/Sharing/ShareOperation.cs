@@ -49,6 +49,9 @@ internal sealed class ShareOperation(
 
     public bool IsRenewal { get; init; }
 
+    /// <inheritdoc cref="ServeShare.BacksOff"/>
+    public bool BacksOff { get; init; }
+
     /// <summary>Null if nothing is to be acquired.</summary>
     public AcquireBudget? Budget { get; init; }
 
@@ -170,7 +173,8 @@ internal sealed class ShareOperation(
             {
                 (part.Actor, _awaited) = (route.Actor, _awaited + 1);
                 var id = request.SubRequestId(_parts.IndexOf(route.Partition));
-                route.Actor.Tell(new ServeShare(id, member!, ranges, budget, isClosing) { Fetchers = route.Fetchers }, request.Session);
+                var serve = new ServeShare(id, member!, ranges, budget, isClosing) { Fetchers = route.Fetchers, BacksOff = BacksOff };
+                route.Actor.Tell(serve, request.Session);
             }
         }
 

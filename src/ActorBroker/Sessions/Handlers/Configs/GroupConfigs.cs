@@ -34,11 +34,12 @@ internal static class GroupConfigs
         yield return Setting(
             GroupConfigured.SessionTimeout, own?.SessionTimeoutMs, settings.Consumers.SessionTimeout,
             "A member with group.protocol=consumer is removed after this time without a heartbeat.");
-        var config = settings.Shares.Of(group, image);
+        var config = settings.Shares.WithDeadLetterTopic(settings.Shares.Of(group, image), group);
+        var defaults = settings.Shares.WithDeadLetterTopic(settings.Shares.Defaults, group);
         foreach (var setting in ShareGroupSetting.All)
         {
             var value = own?.Share?.ContainsKey(setting.Name) == true ? setting.Show(config) : null;
-            yield return Setting(setting.Name, value, setting.Show(settings.Shares.Defaults), setting.Type, setting.Documentation);
+            yield return Setting(setting.Name, value, setting.Show(defaults), setting.Type, setting.Documentation);
         }
     }
 
