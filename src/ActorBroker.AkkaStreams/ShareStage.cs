@@ -108,7 +108,7 @@ internal sealed class ShareStage<TKey, TValue>(Func<ShareConsumer<TKey, TValue>>
             await (_receiving ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_receiving is { IsCompletedSuccessfully: true, Result: { } unpushed })
             {
-                unpushed.Release();
+                unpushed.ReleaseUnread();
             }
 
             await drained.WaitAsync(_drainTimeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

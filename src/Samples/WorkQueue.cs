@@ -11,23 +11,14 @@ internal static class WorkQueue
 {
     public static async Task RunAsync(ActorSystem system, BrokerClient client, CancellationToken end)
     {
-        var acceptsDeadLetters = new Dictionary<string, string> { [ShareSettingNames.AcceptsDeadLetters] = "true" };
         await client.Admin.EnsureTopicAsync(new NewTopic("invoices", 1), end);
-        await client.Admin.EnsureTopicAsync(new NewTopic("dlq.printers", 1, Configs: acceptsDeadLetters), end);
-        var settings = new Dictionary<string, string>
-        {
-            [ShareSettingNames.OffsetReset] = "earliest",
-            [ShareSettingNames.Ordering] = "key",
-            [ShareSettingNames.Backoff] = "1000",
-            [ShareSettingNames.DeadLetterTopic] = "dlq.printers",
-            [ShareSettingNames.DeadLetterCopy] = "true",
-        };
+        var settings = new Dictionary<string, string> { [ShareSettingNames.Ordering] = "key" };
         await client.Admin.AlterGroupConfigsAsync("printers", settings, ct: end);
 
-        var options = new ShareConsumerOptions<string, int> { GroupId = "printers", Topics = ["invoices"], MaxUnacked = 8 };
+        var options = new ShareConsumerOptions<string, int> { GroupId = "printers", Topics = ["invoices"] };
         system.ActorOf(ShareConsumerActor.Props(client, options, Props.Create(() => new PrinterActor()), workers: 8), "printers");
 
-        Console.WriteLine("Start this twice to add workers. Try: actorbroker dead-letters list dlq.printers. Ctrl-C ends it.");
+        Console.WriteLine("Start this twice to add workers. Try: actorbroker dead-letters list printers. Ctrl-C ends it.");
         await using var producer = client.CreateProducer<string, int>();
         using var ticker = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         for (var invoice = 1; await ticker.WaitForNextTickAsync(end); invoice++)

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
+using ActorBroker.Client.DeadLetters;
 using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.DeadLetters;
@@ -45,6 +46,8 @@ internal sealed class DeadLetterOptions
         {
             [var one] => one,
             [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),
+            _ when await ShareReplayTargets.TopicOfAsync(context.Admin, name, context.Cancellation) is var shared
+                && topics.Contains(shared) => shared,
             _ when !topics.Contains(name) =>
                 throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
             _ when DeadLetterAdmin.IsDeadLetterTopic(name) || !await HasOtherRecordsAsync(context, name) => name,

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client;
+using ActorBroker.Client.DeadLetters;
 using ActorBroker.Log;
 
 namespace ActorBroker.Cli.DeadLetters;
@@ -18,7 +19,7 @@ internal sealed class DeadLettersReplayCommand
     private readonly DeadLetterOptions _selection = new();
     private readonly Option<bool> _all = OptionFactory.Flag("--all", "All dead letters that have not been replayed.");
     private readonly Option<string?> _to = OptionFactory.Text(
-        "--to", "Target topic, visible to all its consumers. Default: the group's retry topic.", "TOPIC");
+        "--to", "Target topic, visible to all its consumers. Default: a group's retry topic, or a share group's own topics.", "TOPIC");
     private readonly Option<string?> _key = OptionFactory.Text("--set-key", "Replace the key of a single dead letter.", "KEY");
     private readonly Option<string?> _value = OptionFactory.Text("--set-value", "Replace the value of a single dead letter.", "VALUE");
     private readonly Option<string?> _valueFile = OptionFactory.Text(
@@ -84,17 +85,23 @@ internal sealed class DeadLettersReplayCommand
             : await context.Admin.ReplayDeadLettersAsync(
                 topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
         context.Report(
-            $"replayed {MessageFormat.Count(count, "dead letter")} of {topic} to {to}",
+            $"replayed {MessageFormat.Count(count, "dead letter")} of {topic} to {to ?? "the share group"}",
             new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
     }
 
-    private async Task<string> TargetAsync(CommandContext context, string topic)
+    /// <returns>Null for a share group, whose dead letters return to their own topics.</returns>
+    private async Task<string?> TargetAsync(CommandContext context, string topic)
     {
         if ((context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is { } to)
         {
             return to == topic
                 ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic")
                 : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
+        }
+
+        if (await ShareReplayTargets.AppliesToAsync(context.Admin, topic, context.Cancellation))
+        {
+            return null;
         }
 
         var first = await context.Admin.ReadDeadLettersAsync(topic, ct: context.Cancellation).FirstOrDefaultAsync(context.Cancellation);

@@ -12,6 +12,9 @@ internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity produce
     private const int BatchBytes = 16 * ByteSizes.KiB;
     private const int RecordOverheadBytes = 32;
 
+    /// <summary>A record near a topic's default limit may have fitted only because its producer compressed it.</summary>
+    private const int CompressedFromBytes = 1_000_000;
+
     private readonly Dictionary<TopicPartition, PendingBatches> _pending = [];
 
     /// <summary>Buffers a record until <see cref="FlushAsync"/>.</summary>
@@ -41,7 +44,11 @@ internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity produce
         public void Seal()
         {
             if (Open.Count == 0) return;
-            _sealed.Add(Open.ToArray());
+            var plain = Open.ToArray();
+            Open.Codec = CompressionCodec.Zstd;
+            var packed = plain.Length >= CompressedFromBytes ? Open.ToArray() : plain;
+            _sealed.Add(packed.Length < plain.Length ? packed : plain);
+            Open.Codec = CompressionCodec.None;
             Open.BaseSequence = (Open.BaseSequence + Open.Count) & int.MaxValue;
             Open.Clear();
         }

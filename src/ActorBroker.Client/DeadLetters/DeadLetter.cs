@@ -16,6 +16,8 @@ namespace ActorBroker.Client;
 public sealed record DeadLetter(
     string Topic, DeadLetterId Id, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
 {
+    private const string SharePrefix = InternalNames.Prefix + "dlq.errors.";
+
     /// <summary>A one-line reason for the failure.</summary>
     public string? Reason { get; init; }
 
@@ -43,6 +45,9 @@ public sealed record DeadLetter(
     /// <summary>Whether it only refers to the original record, without a copy.</summary>
     internal bool IsReference { get; init; }
 
+    /// <summary>Whether it has the headers that the broker adds for a share group.</summary>
+    internal bool IsOfShareGroup { get; init; }
+
     /// <summary>Builds the headers of a dead letter after one attempt: the original headers, then the origin and reason.</summary>
     /// <param name="origin">See <see cref="Origin"/>.</param>
     /// <param name="exception">The exception, or null. Long text is truncated.</param>
@@ -67,6 +72,7 @@ public sealed record DeadLetter(
             record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsDeadLetterHeader(header))])
         {
             IsReference = headers.Text(DeadLetterHeaders.Reference) is not null,
+            IsOfShareGroup = headers.Text(SharePrefix + "group") is not null,
             Reason = headers.Text(DeadLetterHeaders.Reason),
             Exception = headers.Text(DeadLetterHeaders.Exception),
             Origin = headers.Text(DeadLetterHeaders.Origin),
@@ -77,5 +83,5 @@ public sealed record DeadLetter(
     }
 
     private static bool IsDeadLetterHeader(RecordHeader header) => header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)
-        || header.Key.StartsWith(InternalNames.Prefix + "dlq.errors.", StringComparison.Ordinal);
+        || header.Key.StartsWith(SharePrefix, StringComparison.Ordinal);
 }

@@ -6,8 +6,8 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>Dead-letter operations of <see cref="BrokerAdmin"/>, for groups (<c>GROUP.dead-letters</c>), streams and connectors
-/// (<c>NAME-dead-letters</c>).</summary>
+/// <summary>Dead-letter operations of <see cref="BrokerAdmin"/>, for groups (<c>GROUP.dead-letters</c>), share groups
+/// (<c>dlq.GROUP</c>), streams and connectors (<c>NAME-dead-letters</c>).</summary>
 /// <remarks>The options' timeout applies per request. A missing topic throws <see cref="UnknownTopicOrPartitionException"/>.</remarks>
 public static class DeadLetterAdmin
 {
@@ -90,7 +90,7 @@ public static class DeadLetterAdmin
     /// resumes it, and may replay the last few dead letters twice.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
     /// <param name="to">The target topic, all of whose consumers receive the records. Default: <see cref="ReplayTopicOf"/>, with the
-    /// attempts reset.</param>
+    /// attempts reset. A share group's dead letters return to the topics that they came from, unless other groups read those too.</param>
     /// <param name="progress">Receives the number replayed so far.</param>
     /// <returns>How many were replayed.</returns>
     /// <exception cref="ArgumentException">The target is the dead-letter topic itself, or none is given and there is no
@@ -136,7 +136,8 @@ public static class DeadLetterAdmin
     private static async Task<HashSet<string>> FindShareGroupDeadLetterTopicsAsync(
         BrokerAdmin admin, IEnumerable<TopicDescription> all, CancellationToken ct)
     {
-        string[] names = [.. all.Select(topic => topic.Name).Where(name => name.StartsWith("dlq.", StringComparison.Ordinal))];
+        const string Prefix = ShareDeadLetterTopics.Prefix;
+        string[] names = [.. all.Select(topic => topic.Name).Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))];
         return names.Length == 0 ? [] :
         [
             .. from topic in await admin.DescribeConfigsAsync(names, ct: ct).ConfigureAwait(false)

@@ -6,22 +6,29 @@ namespace ActorBroker.Client.DeadLetters;
 
 /// <summary>Writes dead letters to the target topic, and only then marks them as replayed (see <c>ReplayMarks</c>), so a marked one has
 /// always been written.</summary>
-internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription target, RecordAppender appender)
+/// <param name="common">The target of all dead letters; null if each returns to its own topic.</param>
+internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription? common, RecordAppender appender)
 {
+    private readonly ShareReplayTargets _origins = new(admin, letters.Name);
+
     /// <exception cref="ArgumentException">There is no topic to replay to.</exception>
     public static async Task<DeadLetterReplay> BeginAsync(BrokerAdmin admin, TopicDescription letters, string? to, CancellationToken ct)
     {
-        to ??= DeadLetterAdmin.ReplayTopicOf(letters.Name)
-            ?? throw new ArgumentException(
+        to ??= DeadLetterAdmin.ReplayTopicOf(letters.Name);
+        if (to is null && !await ShareReplayTargets.AppliesToAsync(admin, letters.Name, ct).ConfigureAwait(false))
+        {
+            throw new ArgumentException(
                 $"The dead letters of '{letters.Name}' do not belong to a group, so they have no retry topic: name a target topic.",
                 nameof(to));
+        }
+
         if (to == letters.Name)
         {
             throw new ArgumentException(
                 $"The dead letters of '{to}' cannot be replayed to the same topic: name another topic.", nameof(to));
         }
 
-        var target = await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
+        var target = to is null ? null : await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
         await admin.EnsureTopicAsync(ReplayMarks.TopicFor(letters.Name), ct).ConfigureAwait(false);
         return new DeadLetterReplay(
             admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
@@ -33,7 +40,8 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var (letter, _) in page.Where(each => each.Fits))
         {
-            Add(letter.IsReference ? await ResolveAsync(letter, ct).ConfigureAwait(false) : letter, nowMs);
+            var target = common ?? await _origins.TargetOfAsync(letter, ct).ConfigureAwait(false);
+            Add(letter.IsReference ? await ResolveAsync(letter, target, ct).ConfigureAwait(false) : letter, target, nowMs);
         }
 
         await appender.FlushAsync(ct).ConfigureAwait(false);
@@ -51,7 +59,7 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
 
     /// <summary>Reads the record that a dead letter refers to. Such a record may be replayed only to its original topic. Otherwise, users
     /// could make a service that replays on their behalf copy records out of a topic that they may not read.</summary>
-    private async Task<DeadLetter> ResolveAsync(DeadLetter letter, CancellationToken ct)
+    private async Task<DeadLetter> ResolveAsync(DeadLetter letter, TopicDescription target, CancellationToken ct)
     {
         var failure = $"Dead letter {letter.Id} has no copy of its record {letter.Origin}";
         if (letter.Source is not { } source || source.Topic != target.Name)
@@ -67,13 +75,15 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         return letter with { Key = letter.Key ?? record.Key, Value = letter.Value ?? record.Value, Headers = [.. headers] };
     }
 
-    private void Add(DeadLetter letter, long nowMs)
+    private void Add(DeadLetter letter, TopicDescription target, long nowMs)
     {
-        var partition = new TopicPartition(target.Name, PartitionOf(letter));
+        var partition = new TopicPartition(target.Name, PartitionOf(letter, target));
         var applicationHeaders = letter.Headers.Where(TextHeaders.IsApplicationHeader);
         if (RetryTopics.GroupOf(target.Name) is null)
         {
-            appender.Add(partition, letter.TimestampMs < 0 ? nowMs : letter.TimestampMs, letter.Key, letter.Value, [.. applicationHeaders]);
+            // With the time of its failure, an old job could expire before a worker gets it.
+            var timestampMs = letter.IsOfShareGroup || letter.TimestampMs < 0 ? nowMs : letter.TimestampMs;
+            appender.Add(partition, timestampMs, letter.Key, letter.Value, [.. applicationHeaders]);
             return;
         }
 
@@ -84,7 +94,7 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
     }
 
     /// <summary>In the original topic, reuses the original partition, because the producer may have had a custom partitioner.</summary>
-    private int PartitionOf(DeadLetter letter)
+    private static int PartitionOf(DeadLetter letter, TopicDescription target)
     {
         var count = target.Partitions.Length;
         return letter.Source?.TopicPartition is { } source && source.Topic == target.Name && source.Partition < count ? source.Partition

@@ -32,10 +32,13 @@ internal sealed class AcquiredReader<TKey, TValue>(
                     {
                         held.Acknowledge(AcknowledgeType.Gap);
                     }
-                    else if (Deserialize(name, records.Current, batches.Current.Epoch, deliveries, held, ref warnings) is not { } result
-                        || !output.TryWrite(result))
+                    else if (Deserialize(name, records.Current, batches.Current.Epoch, deliveries, held, ref warnings) is not { } result)
                     {
                         held.Acknowledge(AcknowledgeType.Release);
+                    }
+                    else if (!output.TryWrite(result))
+                    {
+                        result.ReleaseUnread();
                     }
                     else
                     {

@@ -14,11 +14,18 @@ internal sealed class Prefetch : IShareMessage
     /// </summary>
     public const int SuspectDelivery = 3;
 
+    /// <summary>An application that needs its next fetch within this time can use a larger one.</summary>
+    private static readonly TimeSpan QuickInterval = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Prefetched records minus waiting readers.</summary>
     private int _balance;
     private volatile int _lowWater;
     private int _suspectsHeld;
     private bool _wasLastSuspect;
+    private TimeSpan _fetchedAt;
+
+    /// <summary>The most records for one fetch. It is unlimited until records have waited too long, and then grows again from 1.</summary>
+    public int FetchMax { get; private set; } = int.MaxValue;
 
     public bool WantsRecords => Volatile.Read(ref _balance) <= (IsOnDemand ? -1 : _lowWater);
 
@@ -39,15 +46,23 @@ internal sealed class Prefetch : IShareMessage
 
     public void OnReadAbandoned() => Interlocked.Increment(ref _balance);
 
+    /// <summary>A prefetched record was released, because the application did not ask for it in time.</summary>
+    public void OnStale()
+    {
+        Interlocked.Decrement(ref _balance);
+        (FetchMax, _lowWater) = (1, -1);
+    }
+
     /// <param name="records">The number of the response's records that were passed to the application.</param>
     /// <param name="suspects">The number of the response's locks in partitions where an acquired record has reached
     /// <c>SuspectDelivery</c>.</param>
-    public void OnFetched(int records, int suspects)
+    public void OnFetched(int records, int suspects, TimeSpan now)
     {
         _suspectsHeld += suspects;
         if (records > 0)
         {
-            (_lowWater, _wasLastSuspect) = (records / 2, suspects > 0);
+            FetchMax = now - _fetchedAt < QuickInterval ? (int)Math.Min(int.MaxValue, 2L * FetchMax) : FetchMax;
+            (_lowWater, _wasLastSuspect, _fetchedAt) = (FetchMax == 1 ? -1 : records / 2, suspects > 0, now);
             Interlocked.Add(ref _balance, records);
         }
     }

@@ -11,6 +11,9 @@ internal enum AcknowledgeType
     Release,
     Reject,
     Renew,
+
+    /// <summary>Sent as a release of a record that the application never saw, which is neither counted nor backed off.</summary>
+    Unread,
 }
 
 internal readonly record struct SharePartition(Guid TopicId, int Number);

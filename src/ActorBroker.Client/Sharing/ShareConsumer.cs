@@ -134,6 +134,11 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<T
             {
                 record = taken.Raw is null ? taken : await _reader.DeserializeAsync(taken, ct).ConfigureAwait(false);
             }
+            catch (OperationCanceledException) when (ct.IsCancellationRequested)
+            {
+                taken.ReleaseUnread();
+                throw;
+            }
             catch
             {
                 taken.Release();

@@ -4,7 +4,8 @@ namespace ActorBroker.Client;
 
 /// <summary>Options of a <see cref="ShareConsumer{TKey, TValue}"/>.</summary>
 /// <remarks>The start offset, lock duration, ordering and dead letters are settings of the group: see
-/// <see cref="ShareGroupAdmin.AlterGroupConfigsAsync"/>. By default a new group starts at the end of each partition.</remarks>
+/// <see cref="ShareGroupAdmin.AlterGroupConfigsAsync"/>. Without any, a new group starts at the earliest record and reads committed
+/// records. A failed one is delivered again after 1, 4, 16 and 64 seconds, and then goes to the topic <c>dlq.GROUP</c>.</remarks>
 public sealed class ShareConsumerOptions<TKey, TValue>
 {
     /// <summary>The share group. It must not be the name of a consumer group.</summary>
@@ -13,8 +14,8 @@ public sealed class ShareConsumerOptions<TKey, TValue>
     /// <summary>At least one topic. Those that do not exist are consumed once they do.</summary>
     public required ImmutableArray<string> Topics { get; init; }
 
-    /// <summary>Null: the type's default, or JSON if it has none. A record that cannot be deserialized is logged and released, until its
-    /// delivery limit.</summary>
+    /// <summary>Null: the type's default, or JSON if it has none. A record that cannot be deserialized is logged and released, and ends as
+    /// a dead letter.</summary>
     public IDeserializer<TKey>? KeyDeserializer { get; init; }
 
     /// <inheritdoc cref="KeyDeserializer"/>
@@ -22,8 +23,8 @@ public sealed class ShareConsumerOptions<TKey, TValue>
 
     /// <summary>
     /// The number of unacknowledged records, including prefetched ones, at which fetching pauses: at least 1. Each broker is asked for all
-    /// the remaining room, so concurrent fetches from several brokers can exceed the limit. For slow jobs, keep it near the number of
-    /// workers, because other members cannot receive these records.
+    /// the remaining room, so concurrent fetches from several brokers can exceed the limit. Prefetched records that wait for a third of
+    /// the lock's duration go back to the group, and the consumer then prefetches fewer.
     /// </summary>
     public int MaxUnacked { get; init; } = 100;
 

@@ -135,7 +135,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             commit.Done.TrySetResult(_failures == commit.FailuresBefore);
         }
 
-        var room = _isFetching && _prefetch.WantsRecords ? _options.MaxUnacked - _unacked : 0;
+        var room = _isFetching && _prefetch.WantsRecords ? Math.Min(_options.MaxUnacked - _unacked, _prefetch.FetchMax) : 0;
         foreach (var link in _links.Values)
         {
             link.Send(room, _isFetching && _prefetch.MayLinger, _commits.Count > 0, _closeBy is not null, Now);
@@ -264,6 +264,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             .SelectMany(topic => topic.Partitions, (topic, data) => (Id: new SharePartition(topic.TopicId, data.PartitionIndex), data));
         _failuresRecovered = _isFetching ? _failures : _failuresRecovered;
         link.OnResponse(response.AcquisitionLockTimeoutMs, parts.Select(part => (part.Id, part.data.AcknowledgeErrorCode)));
+        link.TakesBackUnread = response.TakesBackUnread;
         link.PausedUntil = Now + TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));
         var (records, suspects) = (0, 0);
         foreach (var (partition, data) in parts)
@@ -291,7 +292,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             _isViewStale = true;
         }
 
-        _prefetch.OnFetched(records, suspects);
+        _prefetch.OnFetched(records, suspects, Now);
     }
 
     private void ThrowIfFatal(short code, string what, string? message)
@@ -304,6 +305,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
+        ReleaseStalePrefetch();
         foreach (var link in _links.Values.ToArray())
         {
             link.OnTick(Now, _options.RenewFor);
@@ -315,6 +317,21 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
         }
 
         RefreshIfStale();
+    }
+
+    /// <summary>Gives other members the records that this one is too slow for. They would otherwise wait here until their locks expire,
+    /// and reach the delivery limit without ever being tried.</summary>
+    private void ReleaseStalePrefetch()
+    {
+        // If a reader takes the oldest record in between, the next one is released early, which does no harm.
+        while (_records.Reader.TryPeek(out var oldest) && Now - oldest.Lock.Acquisition.At >= oldest.Lock.Acquisition.Link.PrefetchAgeMax
+            && _records.Reader.TryRead(out var stale))
+        {
+            stale.ReleaseUnread();
+            _prefetch.OnStale();
+        }
+
+        TakeAcknowledged();
     }
 
     private void OnDrain(DrainShare drain)
@@ -341,7 +358,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
         _records.Writer.TryComplete(failure);
         while (_records.Reader.TryRead(out var prefetched))
         {
-            prefetched.Release();
+            prefetched.ReleaseUnread();
         }
     }
 

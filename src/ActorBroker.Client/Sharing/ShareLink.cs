@@ -31,6 +31,12 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
 
     public TimeSpan PausedUntil { get; set; }
 
+    /// <summary>The broker does not count the delivery of a record that is released unread. Kafka's brokers do.</summary>
+    public bool TakesBackUnread { get; set; }
+
+    /// <summary>How long a prefetched record may wait for the application: until its lock would have to be renewed.</summary>
+    public TimeSpan PrefetchAgeMax => TakesBackUnread ? _lockDuration / 3 : TimeSpan.MaxValue;
+
     public bool IsEnded { get; private set; }
 
     public bool IsClosed => IsEnded || (_epoch is 0 or CloseEpoch && _inFlight.Count == 0);
@@ -144,14 +150,16 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
             MaxRecords = room,
             BatchSize = room,
             ShareAcquireMode = RecordLimitMode,
+            BacksOff = true,
         };
         foreach (var topic in Partitions.Except(_inSession).Union(sent.Locks.Keys).GroupBy(partition => partition.TopicId))
         {
             var partitions = topic.Select(partition => new ShareFetchRequest.FetchPartition
             {
                 PartitionIndex = partition.Number,
-                AcknowledgementBatches = Ranges(sent.Locks.GetValueOrDefault(partition) ?? [], (first, last, types) =>
-                    new ShareFetchRequest.AcknowledgementBatch { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types }),
+                AcknowledgementBatches = Ranges(sent.Locks.GetValueOrDefault(partition) ?? [], (first, last, types, isUnread) =>
+                    new ShareFetchRequest.AcknowledgementBatch
+                    { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types, IsUnread = isUnread }),
             });
             request.Topics.Add(new() { TopicId = topic.Key, Partitions = [.. partitions] });
         }
@@ -176,8 +184,9 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
             var partitions = topic.Select(each => new ShareAcknowledgeRequest.AcknowledgePartition
             {
                 PartitionIndex = each.Key.Number,
-                AcknowledgementBatches = Ranges(each.Value, (first, last, types) =>
-                    new ShareAcknowledgeRequest.AcknowledgementBatch { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types }),
+                AcknowledgementBatches = Ranges(each.Value, (first, last, types, isUnread) =>
+                    new ShareAcknowledgeRequest.AcknowledgementBatch
+                    { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types, IsUnread = isUnread }),
             });
             request.Topics.Add(new() { TopicId = topic.Key, Partitions = [.. partitions] });
         }
@@ -191,14 +200,16 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
         Connection!.Send(request, (response, failure) => engine.Tell(new LinkResponded(this, response, failure), ActorRefs.NoSender));
     }
 
-    private static List<T> Ranges<T>(List<RecordLock> locks, Func<long, long, List<sbyte>, T> range)
+    private static List<T> Ranges<T>(List<RecordLock> locks, Func<long, long, List<sbyte>, bool, T> range)
     {
         List<T> ranges = [];
         for (var (first, at) = (0, 0); at < locks.Count; at++)
         {
             if (at + 1 == locks.Count || locks[at + 1].Offset != locks[at].Offset + 1 || locks[at + 1].Type != locks[at].Type)
             {
-                ranges.Add(range(locks[first].Offset, locks[at].Offset, [(sbyte)locks[at].Type]));
+                var isUnread = locks[at].Type == AcknowledgeType.Unread;
+                var type = isUnread ? AcknowledgeType.Release : locks[at].Type;
+                ranges.Add(range(locks[first].Offset, locks[at].Offset, [(sbyte)type], isUnread));
                 first = at + 1;
             }
         }

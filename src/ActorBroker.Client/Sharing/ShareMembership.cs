@@ -45,6 +45,7 @@ internal sealed class ShareMembership(BrokerAdmin admin, string group, string me
     private Task<ShareGroupHeartbeatResponse> HeartbeatAsync(int epoch, TimeSpan? timeout)
     {
         var request = new ShareGroupHeartbeatRequest { GroupId = group, MemberId = member, MemberEpoch = epoch };
+        request.StartsAtEarliest = true;
         request.SubscribedTopicNames = epoch == Join ? [.. topics] : null;
         return admin.AskShareCoordinatorAsync<ShareGroupHeartbeatResponse>(
             group, "join", request, response => [(response.ErrorCode, response.ErrorMessage)], timeout, CancellationToken.None);

@@ -34,9 +34,12 @@ public sealed class ShareRecord<TKey, TValue> : INoSerializationVerificationNeed
     /// <summary>The record is processed, and is not delivered again.</summary>
     public void Accept() => Lock.Acknowledge(AcknowledgeType.Accept);
 
-    /// <summary>The record is delivered again after the group's back-off, unless it has reached the delivery limit.</summary>
+    /// <summary>The record is delivered again after the group's back-off, or dead-lettered at the delivery limit.</summary>
     public void Release() => Lock.Acknowledge(AcknowledgeType.Release);
 
-    /// <summary>The record cannot be processed. It goes to the group's dead-letter topic, or is dropped if there is none.</summary>
+    /// <summary>The record cannot be processed. It goes to the group's dead-letter topic.</summary>
     public void Reject() => Lock.Acknowledge(AcknowledgeType.Reject);
+
+    /// <summary>Releases a record that the application has not seen, so that this delivery does not count as a failed attempt.</summary>
+    internal void ReleaseUnread() => Lock.Acknowledge(AcknowledgeType.Unread);
 }

@@ -25,8 +25,8 @@ internal sealed class JobsLoad(BrokerClient client, int slowdown) : IChaosLoad
     /// <summary>Call before the first fault.</summary>
     public static Task ConfigureGroupAsync(BrokerAdmin admin, CancellationToken end)
     {
-        // Each fault can make a record's acquisition lock expire, which raises its delivery count.
-        Dictionary<string, string> settings = new() { [ShareSettingNames.OffsetReset] = "earliest", ["share.delivery.count.limit"] = "25" };
+        // Each fault can make a record's acquisition lock expire, which raises its delivery count and would lengthen its back-off.
+        Dictionary<string, string> settings = new() { [ShareSettingNames.DeliveryLimit] = "25", [ShareSettingNames.BackoffMax] = "1000" };
         return admin.AlterGroupConfigsAsync(Group, settings, ct: end);
     }
 

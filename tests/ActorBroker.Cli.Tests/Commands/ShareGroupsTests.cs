@@ -13,7 +13,8 @@ public sealed class ShareGroupsTests(BrokerFixture broker) : IClassFixture<Broke
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync(string.Concat(Enumerable.Repeat("job\n", 120)), ["produce", topic])).Ok();
-        await RunAsync("groups config q --config share.partition.max.record.locks=100 --config errors.deadletterqueue.topic.name=dlq.q");
+        await RunAsync("groups config q --config share.partition.max.record.locks=100");
+        await RunAsync("topics create dlq.q");
         await RunAsync($"groups reset-offsets q --share --topic {topic} --to beginning --execute");
         using var system = ActorSystem.Create("share", $"actorbroker.client.contact-points = [\"{broker.Bootstrap}\"]");
         var options = new ShareConsumerOptions<string, string> { GroupId = "q", Topics = [topic] };
@@ -36,6 +37,24 @@ public sealed class ShareGroupsTests(BrokerFixture broker) : IClassFixture<Broke
         Assert.Empty("share-window-full share-dead-letter-topic nobody-reads".Split(' ').Except(checks));
         await RunAsync("groups reset-offsets q --by 110 --execute");
         Assert.Contains("\"start\":110,\"lag\":10", await RunAsync("groups describe q --json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rejected_job_is_listed_and_replayed_by_the_name_of_its_group()
+    {
+        var topic = await broker.NewTopicAsync();
+        (await broker.RunAsync("job\n", ["produce", topic])).Ok();
+        using var system = ActorSystem.Create("share", $"actorbroker.client.contact-points = [\"{broker.Bootstrap}\"]");
+        await using var consumer = BrokerClient.Get(system).CreateShareConsumer<string, string>(new() { GroupId = "r", Topics = [topic] });
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        (await consumer.ReceiveAsync(timeout.Token))!.Reject();
+
+        await Eventually.GetAsync(
+            async () => (await broker.RunAsync("dead-letters", "list", "r")).Output,
+            list => list.Contains($"{topic}-0@0", StringComparison.Ordinal));
+        await RunAsync("dead-letters replay r --all");
+
+        Assert.Equal("job", (await consumer.ReceiveAsync(timeout.Token))!.Value);
     }
 
     [Fact]

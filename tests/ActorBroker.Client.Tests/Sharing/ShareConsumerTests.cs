@@ -103,8 +103,6 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
     public async Task A_rejected_record_is_listed_and_replayed_with_or_without_a_copy(string copies)
     {
         var (name, topic) = ($"copy-{copies}", $"dlq.{copies}");
-        var accepts = new Dictionary<string, string> { [ShareSettingNames.AcceptsDeadLetters] = "true" };
-        await Admin.CreateTopicAsync(new NewTopic(topic, 1, Configs: accepts));
         await using var consumer = node.Client.CreateShareConsumer(
             await CreateAsync(name, ["job"], (ShareSettingNames.DeadLetterTopic, topic), (ShareSettingNames.DeadLetterCopy, copies)));
         (await NextAsync(consumer)).Reject();
@@ -115,7 +113,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
         Assert.Equal(($"{name}-0@0", name, 1, copies == "false"), (letter.Origin, letter.Group, letter.Attempts, letter.Value is null));
         var raw = Assert.Single(await node.Node.ReadAsync(topic));
         Assert.Equal(6, raw.Headers.Count(header => header.Name.StartsWith("__dlq.errors.", StringComparison.Ordinal)));
-        await Admin.ReplayDeadLettersAsync(topic, to: name);
+        await Admin.ReplayDeadLettersAsync(topic);
 
         var again = await NextAsync(consumer);
         Assert.Equal(("j", "job", "trace"), (again.Key, again.Value, Assert.Single(again.Record.Headers).Key));
@@ -159,7 +157,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
             Assert.Equal(6, (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)].Lag);
         }
 
-        Assert.Equal((new Offset(1), 5), (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)]);
+        await Eventually.TrueAsync(async () => (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)] == (new Offset(1), 5));
         await using var survivor = node.Client.CreateShareConsumer(options);
         var rest = survivor.Take(5).Select(job => job.Value).ToArrayAsync();
         Assert.Equal(["a", "b", "c", "d", "e"], await rest.AsTask().WaitAsync(RetryNode.TimeLimit));
@@ -215,7 +213,9 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
     private async Task<ShareConsumerOptions<string, string>> CreateAsync(string name, string[] values, params (string, string)[] settings)
     {
         await node.WriteAsync(name, values);
-        await Admin.AlterGroupConfigsAsync(name, settings.Append((ShareSettingNames.OffsetReset, "earliest")).ToDictionary());
+
+        // ShareDefaultsTests has the back-off, on a clock of its own.
+        await Admin.AlterGroupConfigsAsync(name, settings.Append((ShareSettingNames.Backoff, "0")).ToDictionary());
         return new ShareConsumerOptions<string, string> { GroupId = name, Topics = [name] };
     }
 

@@ -1,10 +1,12 @@
 using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
 using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A share group with default settings joins once and stops. Its topic is then sometimes re-created, and gets more records and
-/// partitions. When the group returns, it must receive exactly the records that were written after it first joined.</summary>
+/// <summary>A share group joins once and stops. Its topic is then sometimes re-created, and gets more records and partitions. When the
+/// group returns, it must receive the records that were written after it first joined. With default settings it must also receive the
+/// earlier one, and if it is set to start at the end, it must not.</summary>
 internal sealed class StoppedShareGroup(VirtualWorld world, BrokerClient client, Action<string> report)
 {
     public const string Name = "night-shift";
@@ -14,9 +16,15 @@ internal sealed class StoppedShareGroup(VirtualWorld world, BrokerClient client,
     private static readonly ShareConsumerOptions<string, string> Options = new() { GroupId = Name, Topics = [Name] };
 
     private readonly HashSet<string> _expected = [];
+    private readonly bool _startsAtEnd = world.Random.Next(2) == 0;
 
     public async Task BeginAsync()
     {
+        if (_startsAtEnd)
+        {
+            await client.Admin.AlterGroupConfigsAsync(Name, new Dictionary<string, string> { [ShareSettingNames.OffsetReset] = "latest" });
+        }
+
         await client.Admin.CreateTopicAsync(new NewTopic(Name, 1, 3));
         await SendAsync(0, "earlier");
         await using (client.CreateShareConsumer(Options))
@@ -32,6 +40,10 @@ internal sealed class StoppedShareGroup(VirtualWorld world, BrokerClient client,
             await client.Admin.DeleteTopicAsync(Name);
             await world.Pause(TimeSpan.FromSeconds(1));
             await client.Admin.CreateTopicAsync(new NewTopic(Name, 1, 3));
+        }
+        else if (!_startsAtEnd)
+        {
+            _expected.Add("earlier");
         }
     }
 
@@ -65,11 +77,11 @@ internal sealed class StoppedShareGroup(VirtualWorld world, BrokerClient client,
             var receiving = consumer.ReceiveAsync().AsTask();
             if (await Task.WhenAny(receiving, world.Pause(TimeSpan.FromSeconds(30))) != receiving || await receiving is not { } job)
             {
-                report($"group {Name} has skipped {_expected.Count} records that were written after it began");
+                report($"group {Name} has skipped {_expected.Count} records");
                 return;
             }
 
-            if (job.Value == "earlier")
+            if (_startsAtEnd && job.Value == "earlier")
             {
                 report($"group {Name} received a record from before it began");
             }

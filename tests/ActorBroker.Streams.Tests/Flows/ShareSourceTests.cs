@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Messages.Delivery;
 using ActorBroker.Streams.Tests.Support;
 using Akka.Streams.Dsl;
 
@@ -12,8 +11,6 @@ public sealed class ShareSourceTests(StreamNode node) : IClassFixture<StreamNode
     {
         var name = await node.NewTopicAsync();
         await node.FillAsync(name, 10);
-        await node.Client.Admin.AlterGroupConfigsAsync(
-            name, new Dictionary<string, string> { [ShareSettingNames.OffsetReset] = "earliest" });
         var source = node.Client.ShareSource(new ShareConsumerOptions<string, string> { GroupId = name, Topics = [name] });
 
         var (control, taken) = source.Take(4).ToMaterialized(Sink.Seq<ShareRecord<string, string>>(), Keep.Both).Run(node.Materializer);
