@@ -6,6 +6,6 @@ public enum IsolationLevel
     /// <summary>All records, including those of open and aborted transactions.</summary>
     ReadUncommitted,
 
-    /// <summary>Skips aborted transactions, and waits at open ones.</summary>
+    /// <summary>Skips aborted transactions, and waits at open ones. The default of a consumer.</summary>
     ReadCommitted,
 }

@@ -65,8 +65,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
 
     /// <summary>Consumes, transforms and produces exactly once: each batch's output and offsets are one transaction. Retries transient
     /// errors and continues after rebalances.</summary>
-    /// <param name="consumer">A subscribed or assigned consumer with a group and <see cref="CommitMode.Manual"/>. Use
-    /// <see cref="IsolationLevel.ReadCommitted"/> for transactional input.</param>
+    /// <param name="consumer">A subscribed or assigned consumer with a group and <see cref="CommitMode.Manual"/>.</param>
     /// <param name="transform">Maps a record to any number of records. Called again if the transaction is aborted.</param>
     /// <param name="ct">Stops the loop, with <see cref="OperationCanceledException"/>.</param>
     /// <returns>A task that completes when the consumer reaches its end or is disposed.</returns>

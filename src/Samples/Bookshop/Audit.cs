@@ -83,8 +83,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
         var ends = await client.Admin.OffsetsAsync(
             [.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))], committed, ct: ct);
-        await using var consumer = client.CreateConsumer<byte[], T>(
-            new() { IsolationLevel = IsolationLevel.ReadCommitted, ValueDeserializer = Deserializers.Json<T>() });
+        await using var consumer = client.CreateConsumer<byte[], T>(new() { ValueDeserializer = Deserializers.Json<T>() });
         consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value.Offset }));
         return await consumer.ToListAsync(ct);
     }

@@ -16,7 +16,6 @@ internal static class Shipping
         {
             GroupId = Names.Shipping,
             Retry = RetrySettings.After("1s,2s"),
-            IsolationLevel = IsolationLevel.ReadCommitted,
             ValueDeserializer = Deserializers.Json<Order>(),
         });
         orders.Subscribe(Names.Orders);

@@ -45,7 +45,7 @@ internal static class OrderOutbox
         await using var database = NpgsqlDataSource.Create(address);
         await using (var create = database.CreateCommand(Schema)) await create.ExecuteNonQueryAsync(ct);
         var topic = await client.Admin.EnsureTopicAsync(new("outbox.event.order", 1), ct);
-        await using var consumer = client.CreateConsumer<string, string>(new() { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = client.CreateConsumer<string, string>();
         var ends = await consumer.EndOffsetsAsync(topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number)), ct);
         consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.At(end.Value))));
 

@@ -1,6 +1,8 @@
 using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
+using Akka.Actor;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
@@ -12,9 +14,9 @@ public sealed class IsolationTests
     /// <summary>Two interleaved transactions, and an aborted one followed by a committed one of the same producer. The log ends with a
     /// marker, which is not printed, and reading must still end.</summary>
     [Theory]
-    [InlineData("uncommitted", "lost kept plain late ")]
-    [InlineData("committed", "kept plain late ")]
-    public async Task Read_committed_skips_aborted_records(string isolation, string expected)
+    [InlineData("lost kept plain late ", "--isolation", "uncommitted")]
+    [InlineData("kept plain late ")]
+    public async Task Aborted_records_are_skipped_by_default(string expected, params string[] options)
     {
         byte[][] batches =
         [
@@ -30,8 +32,36 @@ public sealed class IsolationTests
 
         Assert.Equal(
             expected,
-            (await CliRun.OfAsync("consume", "orders", "--isolation", isolation, "--format", "%v ", "--bootstrap", cluster.Bootstrap))
-                .Ok().Output);
+            (await CliRun.OfAsync(["consume", "orders", .. options, "--format", "%v ", "--bootstrap", cluster.Bootstrap])).Ok().Output);
+    }
+
+    [Fact]
+    public async Task Reading_ends_at_an_open_transaction_and_may_start_behind_it()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        var system = ActorSystem.Create("writer", $"actorbroker.client.contact-points = [\"{node.Bootstrap}\"]");
+        try
+        {
+            var client = BrokerClient.Get(system);
+            await client.Admin.CreateTopicAsync(new NewTopic("orders", 1));
+            await using var plain = client.CreateProducer<string, string>();
+            await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "writer" });
+            await plain.SendAsync(new("orders", "k", "before"));
+            await using var open = await producer.BeginTransactionAsync();
+            await producer.SendAsync(new("orders", "k", "open"));
+            await plain.SendAsync(new("orders", "k", "behind"));
+
+            Assert.Equal("before ", await ConsumeAsync());
+            Assert.Equal("", await ConsumeAsync("--offset", "2"));
+            Assert.Equal("before open behind ", await ConsumeAsync("--isolation", "uncommitted"));
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+
+        async Task<string> ConsumeAsync(params string[] options) =>
+            (await CliRun.OfAsync(["consume", "orders", .. options, "--format", "%v ", "--bootstrap", node.Bootstrap])).Ok().Output;
     }
 
     private static byte[] Batch(long offset, long producer, string value)

@@ -58,7 +58,6 @@ internal sealed class TransactionNode : IAsyncDisposable
     {
         GroupId = group,
         CommitMode = CommitMode.Manual,
-        IsolationLevel = IsolationLevel.ReadCommitted,
     });
 
     /// <summary>All values of a topic as they are when it is called, partition by partition.</summary>

@@ -26,16 +26,33 @@ public sealed class TransformTests
 
         async Task RunAsync()
         {
-            await using var consumer = client.CreateConsumer<string, string>(new()
-            {
-                GroupId = "billing",
-                CommitMode = CommitMode.Manual,
-                IsolationLevel = IsolationLevel.ReadCommitted,
-            });
+            await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "billing", CommitMode = CommitMode.Manual });
             consumer.Subscribe("orders");
             await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "billing-1" });
             await producer.TransformAsync(consumer, order => [new("invoices", order.Key, $"invoice for {order.Value}")], stopping);
         }
+    }
+
+    [Fact]
+    public async Task Default_consumer_transforms_neither_aborted_records_nor_those_of_an_open_transaction()
+    {
+        await using var node = await StartAsync(topics: [("in", 1), ("out", 1)]);
+        await using var writer = node.Producer(id: "writer");
+        await using (await Outcome(writer.BeginTransactionAsync())) await Outcome(writer.SendAsync(new("in", "k", "aborted")));
+        await using var plain = node.Client.CreateProducer<string, string>();
+        await Outcome(plain.SendAsync(new("in", "k", "kept")));
+        await using var open = await Outcome(writer.BeginTransactionAsync());
+        var undecided = await Outcome(writer.SendAsync(new("in", "k", "open")));
+        await using var consumer = node.Client.CreateConsumer<string, string>(new() { GroupId = "g", CommitMode = CommitMode.Manual });
+        TopicPartition input = new("in", 0);
+
+        // The abort's marker is written in the background.
+        await Eventually.TrueAsync(async () => (await consumer.EndOffsetsAsync([input]))[input] >= undecided.Offset);
+        consumer.Assign(new TopicPartitionStart(input, Start.Earliest) { End = (await consumer.EndOffsetsAsync([input]))[input] });
+        await using var producer = node.Producer();
+        await Outcome(producer.TransformAsync(consumer, record => [new("out", record.Key, record.Value)]));
+
+        Assert.Equal(["kept"], await Eventually.GetAsync(() => node.ReadAsync("out"), values => values.Contains("kept")));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ internal sealed class ConsumeCommand
     private readonly Option<string?> _nullText = OptionFactory.Text(
         "--null-value", "Text to print for a null key or value. Default: null.", "TEXT");
     private readonly Option<string> _isolation = OptionFactory.Choice(
-        "--isolation", "Isolation level; committed hides open and aborted transactions.", "uncommitted", "uncommitted", "committed");
+        "--isolation", "Isolation level; uncommitted also shows open and aborted transactions.", "committed", "committed", "uncommitted");
     private readonly Option<string?> _group = OptionFactory.Text(
         "--group", "Start at this group's committed offsets, and commit what was printed. The group must be empty.", "GROUP");
     private readonly Option<bool> _decode = OptionFactory.Flag(
@@ -83,7 +83,12 @@ internal sealed class ConsumeCommand
         int[] partitions = context.Get(_partition) is { } one ? [info.Require(one)] : [.. info.Numbers()];
         var ends = await context.Admin.OffsetsAsync(
             topic, partitions, OffsetSpec.Latest with { IsolationLevel = isolation }, context.Cancellation);
-        var starts = await start.FindAsync(context.Admin, topic, ends, context.Cancellation);
+
+        // A start may lie behind an open transaction, which must not move it back.
+        var limits = isolation == IsolationLevel.ReadCommitted && start.From is ConsumeStart.Kind.Offset or ConsumeStart.Kind.Time
+            ? await context.Admin.OffsetsAsync(topic, partitions, OffsetSpec.Latest, context.Cancellation)
+            : ends;
+        var starts = await start.FindAsync(context.Admin, topic, limits, context.Cancellation);
         IReadOnlyDictionary<TopicPartition, CommittedOffset> committed = context.Get(_group) is { } group
             ? await context.Admin.GroupOffsetsAsync(
                 group, [.. partitions.Select(partition => new TopicPartition(topic, partition))], ct: context.Cancellation)
