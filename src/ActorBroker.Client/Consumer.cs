@@ -34,7 +34,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _decoder = new RecordDecoder<TKey, TValue>(client, options.KeyDeserializer, options.ValueDeserializer);
         _isTraced = options.IsTraced;
         _shared = new ConsumerSharedState();
-        _forwarder = options.Retry is { } retry ? new RetryForwarder(client, settings.GroupId, retry) : null;
+        _forwarder = options.Retry is { } retry ? new RetryForwarder(client, settings.GroupId, retry, settings.RetriesInPlace) : null;
         var (shared, cluster, admin) = (_shared, client.Cluster, client.Admin);
         _engine = client.System.ActorOf(Props.Create(() => new ConsumerEngineActor(shared, cluster, admin, settings)));
     }

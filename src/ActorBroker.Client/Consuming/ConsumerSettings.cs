@@ -55,6 +55,9 @@ internal sealed record ConsumerSettings(
     /// <summary>Null if the consumer has no retries.</summary>
     public string? RetryTopic { get; init; }
 
+    /// <summary>Whether a failed record waits for its retries in its own topic, and not in <see cref="RetryTopic"/>.</summary>
+    public bool RetriesInPlace { get; init; }
+
     /// <summary>Called in the <c>ConsumerEngineActor</c> when a partition's start offset is first resolved, before its first record.
     /// Returns the offset to read from.</summary>
     public Func<AssignedPartition, Offset>? OnCommitFound { get; init; }

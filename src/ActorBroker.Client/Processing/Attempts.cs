@@ -41,13 +41,14 @@ internal sealed class Attempts<TKey, TValue>(
         }
 
         if (forwarder?.Retries is not { } retries || receipt?.Close() is not { } failure) return null;
-        if (options.KeepsKeyOrder && !failure.IsFinal && receipt.Retries < retries.Settings.Attempts)
+        var keepsOrder = !options.AllowsOvertaking && record.Key is not null;
+        if (keepsOrder && !failure.IsFinal && receipt.Retries < retries.Settings.Attempts)
         {
             var delay = failure.Delay ?? retries.Settings.DelayOf(receipt.Retries + 1, retries.DelayMax);
             return delay < retries.DelayMax ? delay : retries.DelayMax;
         }
 
-        await forwarder.StoreAsync(receipt, options.KeepsKeyOrder ? failure with { IsFinal = true } : failure, ct).ConfigureAwait(false);
+        await forwarder.StoreAsync(receipt, keepsOrder ? failure with { IsFinal = true } : failure, ct).ConfigureAwait(false);
         return null;
     }
 

@@ -21,7 +21,10 @@ internal sealed record ProcessingJob(
         options.Verify();
         var job = new ProcessingJob(
             options.Topics,
-            ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options.Consumer),
+            ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options.Consumer) with
+            {
+                RetriesInPlace = !options.AllowsOvertaking,
+            },
             options.Consumer.Retry,
             options.ConcurrencyByKey,
             options.MaxPending,

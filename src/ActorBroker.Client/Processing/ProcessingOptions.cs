@@ -15,9 +15,9 @@ public sealed record ProcessingOptions<TKey, TValue>
     /// <summary>Number of keys processed concurrently, from 1 to 100,000. Records without a key are unordered.</summary>
     public int ConcurrencyByKey { get; init; } = 1;
 
-    /// <summary>If true, a failed record blocks its key and holds back the committed offset until it succeeds or becomes a dead letter. If
-    /// false, it goes to the retry topic and its key continues.</summary>
-    public bool KeepsKeyOrder { get; init; }
+    /// <summary>If true, a failed record goes to the retry topic, and the later records of its key overtake it. By default they wait, as
+    /// does the committed offset, until it succeeds or becomes a dead letter.</summary>
+    public bool AllowsOvertaking { get; init; }
 
     /// <summary>Reading pauses at this many buffered records or unfinished keys. At least twice <see cref="ConcurrencyByKey"/>.
     /// <see cref="ConsumerOptions{TKey, TValue}.BufferBytes"/> bounds their size.</summary>
@@ -37,8 +37,8 @@ public sealed record ProcessingOptions<TKey, TValue>
             { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it must be 1 to 100,000.",
             _ when MaxPending < 2 * ConcurrencyByKey =>
                 $"MaxPending is {MaxPending}; it must be at least twice ConcurrencyByKey, which is {2 * ConcurrencyByKey}.",
-            { KeepsKeyOrder: true, Consumer.Retry: null } =>
-                "KeepsKeyOrder applies to retried records: set Retry in the consumer's options.",
+            { AllowsOvertaking: true, Consumer.Retry: null } =>
+                "AllowsOvertaking applies to retried records: set Retry in the consumer's options.",
             _ => null,
         };
         if (wrong is not null) throw new ArgumentException(wrong);

@@ -48,7 +48,7 @@ public static class RetryAdmin
     /// <summary>Creates or updates a group's retry and dead-letter topics. Pending records keep their due times.</summary>
     /// <param name="topics">The topics that the group reads. Newly created retry and dead-letter topics accept records as large and as old
     /// as any in the listed topics, and the retry topic gets the largest of their partition counts. Dead letters have unlimited
-    /// retention.</param>
+    /// retention, unless their topic has a retention.ms of its own.</param>
     /// <exception cref="ArgumentException">The settings are <see cref="RetrySettings.OfGroup"/>.</exception>
     /// <exception cref="BrokerException">The settings are invalid, or the group's name is not valid in a topic name.</exception>
     public static async Task SetRetriesAsync(
@@ -64,8 +64,8 @@ public static class RetryAdmin
             [DeliverySettingNames.RetryAttempts] = Text(settings.Attempts),
             [DeliverySettingNames.RetryBackoff] = Text(settings.Backoff),
         };
-        if (await admin.FindTopicAsync(retries, ct).ConfigureAwait(false) is null
-            || await admin.FindTopicAsync(letters, ct).ConfigureAwait(false) is null)
+        var hasLetters = await admin.FindTopicAsync(letters, ct).ConfigureAwait(false) is not null;
+        if (!hasLetters || await admin.FindTopicAsync(retries, ct).ConfigureAwait(false) is null)
         {
             var (partitions, derivedConfigs) = await DeriveSettingsAsync(admin, topics ?? [], ct).ConfigureAwait(false);
 
@@ -79,6 +79,13 @@ public static class RetryAdmin
         if ((await admin.FindRetriesAsync(groupId, ct).ConfigureAwait(false))?.Settings != settings)
         {
             await admin.AlterConfigsAsync(retries, wanted, ct: ct).ConfigureAwait(false);
+        }
+
+        // The topic may have been created by hand, or automatically.
+        if (hasLetters && (await admin.DescribeConfigsAsync(letters, ct: ct).ConfigureAwait(false))
+            .Any(entry => entry is { Name: Retention, IsDefault: true, Value: not "-1" }))
+        {
+            await admin.AlterConfigsAsync(letters, new Dictionary<string, string> { [Retention] = "-1" }, ct: ct).ConfigureAwait(false);
         }
     }
 

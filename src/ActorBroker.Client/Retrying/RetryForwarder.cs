@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Log;
 using ActorBroker.Messages.Delivery;
 using Akka.Event;
@@ -7,7 +8,8 @@ namespace ActorBroker.Client.Retrying;
 /// <summary>Forwards a consumer's failed records to its group's retry topic. Like the consumer, it waits while the cluster is
 /// unavailable.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class RetryForwarder(BrokerClient client, string groupId, RetrySettings settings) : IAsyncDisposable
+/// <param name="retriesInPlace">See <see cref="Consuming.ConsumerSettings.RetriesInPlace"/>.</param>
+internal sealed class RetryForwarder(BrokerClient client, string groupId, RetrySettings settings, bool retriesInPlace) : IAsyncDisposable
 {
     private const int ReasonLengthMax = 1_000;
 
@@ -56,6 +58,8 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
                 {
                     throw new UnknownTopicOrPartitionException($"The node has no metadata for {Topic} yet.");
                 }
+
+                if (found is not null && retriesInPlace) await RequireRetentionAsync(topics, found, ct).ConfigureAwait(false);
             }, CancellationToken.None).ConfigureAwait(false);
         }
         catch (BrokerException refused) when (refused is not ClientClosedException)
@@ -115,6 +119,40 @@ internal sealed class RetryForwarder(BrokerClient client, string groupId, RetryS
         if (failure.IsFinal) headers.Add(TextHeaders.Of(RetryHeaders.GiveUp, "true"));
         else if (failure.Delay is { } delay) headers.Add(TextHeaders.Of(DeliveryHeaders.After, (long)delay.TotalMilliseconds));
         return headers;
+    }
+
+    /// <summary>Refuses retries during which retention would delete the waiting record. A topic that is missing, or whose settings this
+    /// client may not read, is not checked.</summary>
+    private async Task RequireRetentionAsync(IEnumerable<string> topics, GroupRetries retries, CancellationToken ct)
+    {
+        var totalMs = Enumerable.Range(1, retries.Settings.Attempts)
+            .Sum(retry => (long)retries.Settings.DelayOf(retry, retries.DelayMax).TotalMilliseconds);
+        foreach (var topic in topics.Where(topic => topic != Topic))
+        {
+            if (await RetentionMsOfAsync(topic, ct).ConfigureAwait(false) is >= 0 and var retentionMs && retentionMs <= totalMs)
+            {
+                throw new GroupException(
+                    SessionError.InvalidConfig,
+                    $"topic {topic} keeps records for {DeliveryTimes.Format(retentionMs)}, but a record's retries take "
+                        + $"{DeliveryTimes.Format(totalMs)}. Shorten them, raise its retention.ms, or set AllowsOvertaking.");
+            }
+        }
+    }
+
+    /// <returns>−1 if records do not expire, or if that is not known.</returns>
+    private async Task<long> RetentionMsOfAsync(string topic, CancellationToken ct)
+    {
+        try
+        {
+            var configs = (await client.Admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false))
+                .ToDictionary(entry => entry.Name, entry => entry.Value);
+            return configs.GetValueOrDefault("cleanup.policy") != "compact"
+                && long.TryParse(configs.GetValueOrDefault("retention.ms"), CultureInfo.InvariantCulture, out var ms) ? ms : -1;
+        }
+        catch (BrokerException unknown) when (unknown.Error is SessionError.UnknownTopicOrPartition or SessionError.NotAllowed)
+        {
+            return -1;
+        }
     }
 
     /// <summary>Retries retriable errors indefinitely.</summary>

@@ -13,7 +13,8 @@ internal static class KafkaErrors
         ErrorCode.OffsetOutOfRange => SessionError.OffsetOutOfRange,
         ErrorCode.CorruptMessage or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.UnsupportedForMessageFormat
             or ErrorCode.UnsupportedCompressionType => SessionError.InvalidBatch,
-        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId => SessionError.UnknownTopicOrPartition,
+        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.InconsistentTopicId
+            => SessionError.UnknownTopicOrPartition,
         ErrorCode.LeaderNotAvailable or ErrorCode.BrokerNotAvailable or ErrorCode.ReplicaNotAvailable or ErrorCode.OffsetNotAvailable
             or ErrorCode.PreferredLeaderNotAvailable or ErrorCode.EligibleLeadersNotAvailable => SessionError.LeaderNotAvailable,
         ErrorCode.NotLeaderOrFollower or ErrorCode.NotController => SessionError.NotLeader,

@@ -58,12 +58,12 @@ public sealed class ProcessingTests(RetryNode node)
     }
 
     [Fact]
-    public async Task Without_key_order_a_key_continues_while_its_record_is_in_the_retry_topic()
+    public async Task With_overtaking_a_key_continues_while_its_record_is_in_the_retry_topic()
     {
         await node.WriteAsync("loose", ["a1", "a2"]);
         var seen = Channel.CreateUnbounded<string>();
 
-        await using var run = Start(Options("loose", "10ms"), (record, _) =>
+        await using var run = Start(Options("loose", "10ms") with { AllowsOvertaking = true }, (record, _) =>
         {
             seen.Writer.TryWrite($"{record.Value}/{record.Retries} {record.Topic}");
             return record.Value == "a1" ? throw new InvalidDataException("no stock") : Task.CompletedTask;
@@ -77,12 +77,12 @@ public sealed class ProcessingTests(RetryNode node)
     }
 
     [Fact]
-    public async Task With_order_a_key_waits_until_its_record_is_a_dead_letter()
+    public async Task By_default_a_key_waits_until_its_record_is_a_dead_letter()
     {
         await node.WriteAsync("strict", ["a1", "a2"]);
         var seen = Channel.CreateUnbounded<string>();
 
-        await using var run = Start(Options("strict", "10ms,20ms") with { KeepsKeyOrder = true }, (record, _) =>
+        await using var run = Start(Options("strict", "10ms,20ms"), (record, _) =>
         {
             seen.Writer.TryWrite($"{record.Value}/{record.Retries}");
             if (record.Value == "a1") record.Nack("no stock");
@@ -99,16 +99,54 @@ public sealed class ProcessingTests(RetryNode node)
             == (await node.Client.Admin.OffsetsAsync([retries], OffsetSpec.Latest))[retries].Offset);
     }
 
+    [Fact]
+    public async Task Record_without_a_key_waits_in_the_retry_topic_and_holds_back_no_commit()
+    {
+        await node.WriteAsync("keyless", []);
+        await using var producer = node.Client.CreateProducer<string?, string>();
+        await producer.SendAsync(new("keyless", null, "a1"));
+
+        await using var run = Start(Options("keyless", "1h"), (_, _) => throw new InvalidDataException("no stock"));
+
+        await node.UntilCommittedAsync("keyless", 1);
+    }
+
+    [Fact]
+    public async Task Retries_that_outlast_the_retention_of_their_topic_are_refused()
+    {
+        await node.Client.Admin.CreateTopicAsync(
+            new NewTopic("brief", 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "3600000" }));
+        await node.WriteAsync("brief", ["a1"]);
+
+        await using var run = Start(Options("brief", "30m,30m"), (_, _) => throw new InvalidDataException("no stock"));
+
+        var refused = await Assert.ThrowsAsync<GroupException>(() => run.Ended);
+        Assert.Matches("brief keeps records for 1h.*retries take 1h.*AllowsOvertaking", refused.Message);
+    }
+
+    [Fact]
+    public async Task Fetch_is_retried_while_the_broker_disagrees_about_the_topic_id()
+    {
+        await node.WriteAsync("inconsistent", ["a1"]);
+        using var refusal = node.Node.Faults.Refuse(ApiKey.Fetch, ErrorCode.InconsistentTopicId, times: 2, topic: "inconsistent");
+        await using var consumer = node.Client.CreateConsumer<string, string>(new() { GroupId = "inconsistent" });
+
+        consumer.Subscribe("inconsistent");
+
+        Assert.Equal("a1", (await consumer.FirstAsync().AsTask().WaitAsync(RetryNode.TimeLimit)).Value);
+        Assert.Equal(2, refusal.Felt);
+    }
+
     [Theory]
-    [InlineData("capped", false)]
-    [InlineData("capped-in-order", true)]
-    public async Task Delay_above_the_maximum_is_capped(string name, bool keepsKeyOrder)
+    [InlineData("capped", true)]
+    [InlineData("capped-in-order", false)]
+    public async Task Delay_above_the_maximum_is_capped(string name, bool allowsOvertaking)
     {
         await node.WriteAsync(name, ["a1"]);
         await node.Client.Admin.SetRetriesAsync(name, RetrySettings.After("1ms"));
         await node.Client.Admin.AlterConfigsAsync($"{name}.retry", new Dictionary<string, string> { ["delivery.delay.max.ms"] = "20" });
 
-        await using var run = Start(Options(name, "1ms") with { KeepsKeyOrder = keepsKeyOrder }, (record, _) =>
+        await using var run = Start(Options(name, "1ms") with { AllowsOvertaking = allowsOvertaking }, (record, _) =>
         {
             record.Nack("later", after: TimeSpan.FromDays(30));
             return Task.CompletedTask;
@@ -122,13 +160,13 @@ public sealed class ProcessingTests(RetryNode node)
     {
         await node.WriteAsync("restart", ["a1", "b1", "a2", "b2"]);
         var seen = Channel.CreateUnbounded<string>();
-        await using (Start(Options("restart", "1h") with { KeepsKeyOrder = true }, HandleAsync))
+        await using (Start(Options("restart", "1h"), HandleAsync))
         {
             Assert.Equal(["a1/0", "b1/0", "b2/0"], await TakeAsync(seen, 3));
         }
 
         await node.WriteAsync("restart", ["a3", "b3"]);
-        await using (Start(Options("restart", "1h") with { KeepsKeyOrder = true }, HandleAsync))
+        await using (Start(Options("restart", "1h"), HandleAsync))
         {
             Assert.Equal(["b3/0"], await TakeAsync(seen, 1));
         }
@@ -137,7 +175,7 @@ public sealed class ProcessingTests(RetryNode node)
         Assert.Equal(0, await node.CommittedOffsetAsync("restart"));
         await node.Client.Admin.AlterConfigsAsync(
             "restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
-        await using var last = Start(Options("restart", "1ms") with { KeepsKeyOrder = true }, HandleAsync);
+        await using var last = Start(Options("restart", "1ms"), HandleAsync);
         await node.UntilCommittedAsync("restart", 6);
         Assert.Equal(["a1/1", "a2/0", "a3/0"], await TakeAsync(seen, seen.Reader.Count));
 
@@ -153,7 +191,7 @@ public sealed class ProcessingTests(RetryNode node)
     public async Task Each_key_keeps_its_order_while_members_come_and_go_and_records_fail()
     {
         const int Rounds = 4, Each = 10;
-        var options = Options("members", "5ms") with { KeepsKeyOrder = true, ConcurrencyByKey = 4, MaxPending = 16 };
+        var options = Options("members", "5ms") with { ConcurrencyByKey = 4, MaxPending = 16 };
         ConcurrentDictionary<string, int> next = [];
         ConcurrentQueue<string> wrong = [];
         List<Run> members = [];
@@ -199,7 +237,7 @@ public sealed class ProcessingTests(RetryNode node)
     [Fact]
     public async Task Options_that_cannot_be_used_are_named()
     {
-        await RefusedAsync("set Retry", Options("wrong") with { KeepsKeyOrder = true });
+        await RefusedAsync("set Retry", Options("wrong") with { AllowsOvertaking = true });
         await RefusedAsync("ConcurrencyByKey is 0", Options("wrong") with { ConcurrencyByKey = 0 });
         await RefusedAsync(
             "commits periodically", Options("wrong") with { Consumer = new() { GroupId = "g", CommitMode = CommitMode.Manual } });

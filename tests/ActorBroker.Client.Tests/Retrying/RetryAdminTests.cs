@@ -19,4 +19,21 @@ public sealed class RetryAdminTests(RetryNode node)
         Assert.Equal(SessionError.InvalidConfig, refused.Error);
         Assert.Equal(existed, await admin.FindTopicAsync($"{group}.dead-letters") is not null);
     }
+
+    [Theory]
+    [InlineData("unset", null, "-1")]
+    [InlineData("chosen", "86400000", "86400000")]
+    public async Task Existing_dead_letter_topic_keeps_its_records_unless_it_has_a_retention_of_its_own(
+        string group, string? own, string expected)
+    {
+        var (admin, letters) = (node.Client.Admin, $"{group}.dead-letters");
+        await admin.CreateTopicAsync(new NewTopic(letters, 1, Configs: own is null ? null : new Dictionary<string, string>
+        {
+            ["retention.ms"] = own,
+        }));
+
+        await admin.SetRetriesAsync(group, RetrySettings.After("1s"));
+
+        Assert.Equal(expected, (await admin.DescribeConfigsAsync(letters)).Single(entry => entry.Name == "retention.ms").Value);
+    }
 }
