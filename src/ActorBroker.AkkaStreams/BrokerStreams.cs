@@ -10,12 +10,17 @@ namespace ActorBroker.Streams;
 /// producer.</summary>
 public static class BrokerStreams
 {
-    /// <summary>A source whose consumer commits according to its options. A crash can lose records that are still in the stream; use a
-    /// committable source for at-least-once processing.</summary>
+    /// <summary>A source that only reads, and never commits. To continue where a stream has stopped, use a committable source.</summary>
     /// <param name="begin">Subscribes or assigns.</param>
+    /// <exception cref="ArgumentException">The options ask for periodic commits, or for at-most-once delivery.</exception>
     public static Source<ConsumeResult<TKey, TValue>, SourceControl> PlainSource<TKey, TValue>(
-        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
-        Source.FromGraph(new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(new(client, options, begin, new(Commits: false))));
+        this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var manual = WithoutAutoCommits(options, $"{nameof(PlainSource)} never commits; {nameof(StrictCommittableSource)} does");
+        return Source.FromGraph(
+            new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(new(client, manual, begin, new(Commits: false))));
+    }
 
     /// <summary>A source of a group's records, which the stream may finish in any order. An offset is committed only when its record and
     /// all earlier ones have reached a <see cref="CommitSink"/>, or were dropped with <see cref="CommittableOffset.Skip"/>. Uncommitted
@@ -102,8 +107,17 @@ public static class BrokerStreams
             throw new ArgumentException("Offsets are committed for a group: set GroupId in the options.", nameof(options));
         }
 
-        return options.CommitMode is null or { Interval: null }
-            ? options with { CommitMode = CommitMode.Manual }
-            : throw new ArgumentException("The stream commits offsets itself: leave CommitMode out of the options.", nameof(options));
+        return WithoutAutoCommits(options, "The stream commits offsets itself");
     }
+
+    /// <summary>A consumer that commits by itself would commit records that are still in the stream.</summary>
+    private static ConsumerOptions<TKey, TValue> WithoutAutoCommits<TKey, TValue>(ConsumerOptions<TKey, TValue> options, string reason) =>
+        options switch
+        {
+            { CommitMode.Interval: not null } => throw new ArgumentException(
+                $"{reason}: leave CommitMode out of the options.", nameof(options)),
+            { Delivery: Delivery.AtMostOnce } => throw new ArgumentException(
+                $"{reason}: leave Delivery out of the options.", nameof(options)),
+            _ => options with { CommitMode = CommitMode.Manual },
+        };
 }

@@ -126,10 +126,14 @@ internal sealed class ConsumerLease
 
         // A broker that has just ignored a commit would ignore the leave too.
         var closing = _consumer.Close();
-        var closeError = refusal is BrokerTimeoutException ? null : await WithinLimitAsync(closing).ConfigureAwait(false);
-        if ((error ?? (_settings.AutoCommits && !_hasFailed ? closeError : null)) is { } cause)
+        if (refusal is not BrokerTimeoutException)
         {
-            throw cause;
+            await WithinLimitAsync(closing).ConfigureAwait(false);
+        }
+
+        if (error is not null)
+        {
+            throw error;
         }
     }
 
@@ -207,5 +211,5 @@ internal sealed class ConsumerLease
 /// <summary>A consumer without its key and value types.</summary>
 internal sealed record LeasedConsumer(Func<ImmutableArray<GroupOffset>, Task> Commit, Func<Task> Close, ConsumerSharedState Shared);
 
-/// <param name="Commits">Whether the stream commits, and not the consumer.</param>
+/// <param name="Commits">Whether the stream commits. The consumer never does.</param>
 internal readonly record struct SourceKind(bool Commits, bool IsPartitioned = false);

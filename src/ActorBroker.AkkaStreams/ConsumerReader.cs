@@ -37,7 +37,7 @@ internal sealed class ConsumerReader<TKey, TValue>
         var (client, options, begin, kind) = setup;
         var settings = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options) with
         {
-            WaitsForApplication = !kind.Commits,
+            WaitsForApplication = false,
             OnRevoked = async revoked =>
             {
                 onRevoked?.Invoke();
@@ -85,7 +85,6 @@ internal sealed class ConsumerReader<TKey, TValue>
     {
         try
         {
-            // Also called after a stop, because asking for the next record is what counts the previous one as processed.
             _pendingMoveNext = _records.MoveNextAsync().AsTask();    // allocates nothing if the read has completed
         }
         catch (OperationCanceledException) when (_control.Stopping.IsCancellationRequested)

@@ -110,17 +110,7 @@ internal sealed class PartitionStage<TKey, TValue>(SourceSetup<TKey, TValue> set
             return Array.Find(stalls, stall => stall is not null);
         }
 
-        protected override void OnTimer(object timerKey)
-        {
-            if (timerKey is Branch failed)
-            {
-                failed.Restart();
-            }
-            else
-            {
-                base.OnTimer(timerKey);
-            }
-        }
+        protected override void OnTimer(object timerKey) => ((Branch)timerKey).Restart();
 
         private void CommitPast(SkippedRecord skipped) => base.OnSkipped(skipped);
 

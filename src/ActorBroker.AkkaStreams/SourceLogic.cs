@@ -43,7 +43,7 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
             }
         });
         _reader = new ConsumerReader<TKey, TValue>(_setup, Control, _attributes.Decider(), onNext, GetAsyncCallback(OnRevoked));
-        Control.Stopping.Register(GetAsyncCallback(OnStopping));
+        Control.Stopping.Register(GetAsyncCallback(() => End(null)));
         var watch = GetAsyncCallback(Watch);
         _watch = _setup.Client.Cluster.Clock.CreateTimer(_ => watch(), null, WatchInterval, WatchInterval);
     }
@@ -88,9 +88,9 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
     /// <returns>Why the stream has made no progress since the previous call, or null.</returns>
     protected virtual string? FindStall() => Reader.Lease.FindStuckRecord(WatchInterval);
 
-    /// <summary>A stop has waited too long for the next pull.</summary>
-    protected override void OnTimer(object timerKey) =>
-        End(new BrokerTimeoutException($"The stream did not finish its last record within {ConsumerLease.DrainTimeout}."));
+    protected override void OnTimer(object timerKey)
+    {
+    }
 
     /// <summary>Reads the available records, for as long as they are wanted.</summary>
     protected void Read()
@@ -126,20 +126,6 @@ internal abstract class SourceLogic<TKey, TValue, TOut> : TimerGraphStageLogic, 
         if (stall is not null)
         {
             Reader.Lease.Log.Warning("{0}", stall);
-        }
-    }
-
-    /// <summary>A stream that has stalled never pulls again, so the stop cannot wait for that. But a consumer that commits by itself
-    /// counts its last record as processed only at the next pull.</summary>
-    private void OnStopping()
-    {
-        if (_setup.Kind.Commits)
-        {
-            End(null);
-        }
-        else
-        {
-            ScheduleOnce(nameof(OnStopping), ConsumerLease.DrainTimeout);
         }
     }
 

@@ -111,7 +111,7 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
     }
 
     [Fact]
-    public async Task A_plain_source_commits_its_last_record()
+    public async Task A_plain_source_stops_without_a_commit()
     {
         var topic = await node.NewTopicAsync();
         await node.FillAsync(topic, 50);
@@ -131,7 +131,8 @@ public sealed class GracefulStopTests(StreamNode node) : IClassFixture<StreamNod
         mayContinue.SetResult();
         await WithTimeout(stopped);
 
-        Assert.Equal((await WithTimeout(records)).Count, await node.CommittedAsync(topic, topic));
+        Assert.NotEmpty(await WithTimeout(records));
+        Assert.Empty(await node.Client.Admin.GroupOffsetsAsync(topic));
     }
 
     [Fact]

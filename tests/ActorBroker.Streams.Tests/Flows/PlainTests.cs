@@ -24,4 +24,19 @@ public sealed class PlainTests(StreamNode node) : IClassFixture<StreamNode>
             .Take(values.Length).Select(record => record.Value).RunWith(Sink.Seq<string>(), node.Materializer));
         Assert.Equal(values, read);
     }
+
+    [Fact]
+    public void No_source_accepts_a_consumer_that_commits_by_itself()
+    {
+        ConsumerOptions<string, string> group = new() { GroupId = "plain" };
+        ConsumerOptions<string, string>[] committing =
+            [group with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, group with { Delivery = Delivery.AtMostOnce }];
+
+        Assert.All(committing, options =>
+        {
+            Assert.Throws<ArgumentException>(() => node.Client.PlainSource(options, _ => { }));
+            Assert.Throws<ArgumentException>(() => node.Client.StrictCommittableSource(options, "orders"));
+            Assert.Throws<ArgumentException>(() => node.Client.StrictPartitionedSource(options, "orders"));
+        });
+    }
 }
