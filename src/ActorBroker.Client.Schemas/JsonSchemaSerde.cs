@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
@@ -16,16 +15,15 @@ internal sealed class JsonSchemaSerde<T> : SchemaSerde<T>
     private readonly ISerializer<T> _serializer;
     private readonly IDeserializer<T> _deserializer;
     private readonly string _schema;
-    private volatile NJsonSchema.JsonSchema? _validator;
+    private volatile JsonValidator? _validator;
 
     public JsonSchemaSerde(RegistryApi api, string? schema, JsonSerializerOptions? options)
         : base(api, SchemaType)
     {
-        var writing = new JsonSerializerOptions(options ?? JsonSerializerOptions.Default);
+        var writing = new JsonSerializerOptions(options ?? JsonDefaults.Writing);
 
         // Numbers in strings are only read, and would make the derived schema allow strings for them.
         writing.NumberHandling &= ~JsonNumberHandling.AllowReadingFromString;
-        writing.IncludeFields |= options is null;
         writing.MakeReadOnly(populateMissingResolver: true);
         options?.MakeReadOnly(populateMissingResolver: true);
         (_serializer, _deserializer) = (Serializers.Json<T>(writing), Deserializers.Json<T>(options));
@@ -44,7 +42,7 @@ internal sealed class JsonSchemaSerde<T> : SchemaSerde<T>
 
     private protected override async Task<RegisteredSchema> SchemaAsync()
     {
-        _validator ??= await NJsonSchema.JsonSchema.FromJsonAsync(_schema).ConfigureAwait(false);
+        _validator ??= await JsonValidator.CreateAsync(_schema).ConfigureAwait(false);
         return new RegisteredSchema(_schema, SchemaType);
     }
 
@@ -52,7 +50,7 @@ internal sealed class JsonSchemaSerde<T> : SchemaSerde<T>
     {
         var json = new ArrayBufferWriter<byte>();
         _serializer.Serialize(value, json);
-        if (_validator!.Validate(Encoding.UTF8.GetString(json.WrittenSpan)) is { Count: > 0 } errors)
+        if (_validator!.Validate(json.WrittenMemory) is { Count: > 0 } errors)
         {
             throw new FormatException(string.Join(", ", errors.Select(error => $"{error.Kind} at {error.Path}")));
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -11,8 +12,9 @@ internal static class JsonDefaults
     /// <inheritdoc cref="Deserializers.JsonOptions"/>
     public static readonly JsonSerializerOptions Reading = Create(ignoresCase: true, SetHiddenProperties);
 
-    private static readonly JsonSerializerOptions ReadingExactly = Create(ignoresCase: false, SetHiddenProperties, OmitFields);
-    private static readonly JsonSerializerOptions Writing = Create(ignoresCase: false, OmitFields);
+    public static readonly JsonSerializerOptions Writing = Create(ignoresCase: false, RefuseDroppedMembers);
+
+    private static readonly JsonSerializerOptions ReadingExactly = Create(ignoresCase: false, SetHiddenProperties);
 
     public static JsonTypeInfo<T> ForWriting<T>() => Writing.GetTypeInfo<T>();
 
@@ -43,20 +45,34 @@ internal static class JsonDefaults
         return options;
     }
 
-    /// <summary>Leaves out fields as System.Text.Json does, unless the type has nothing else: a tuple would be written as {}.</summary>
-    private static void OmitFields(JsonTypeInfo type)
+    /// <summary>System.Text.Json writes the members of the declared type, and silently drops those that a subclass adds.</summary>
+    private static void RefuseDroppedMembers(JsonTypeInfo type)
     {
-        if (type.Kind == JsonTypeInfoKind.Object && !type.Properties.All(IsUnmarkedField))
+        if (type is not { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null }) return;
+
+        var dropped = new ConcurrentDictionary<Type, string?>();
+        type.OnSerializing += value =>
         {
-            foreach (var field in type.Properties.Where(IsUnmarkedField).ToArray())
+            if (value.GetType() != type.Type && dropped.GetOrAdd(value.GetType(), FindAddedMember, type.Type) is { } member)
             {
-                type.Properties.Remove(field);
+                throw new NotSupportedException(
+                    $"{member} of {value.GetType().Name} would be dropped, because the value is declared as {type.Type.Name}. Mark that "
+                    + "type with [JsonDerivedType], or the member with [JsonIgnore].");
             }
-        }
+        };
     }
 
-    private static bool IsUnmarkedField(JsonPropertyInfo member) =>
-        member.AttributeProvider is FieldInfo field && !field.IsDefined(typeof(JsonIncludeAttribute));
+    private static string? FindAddedMember(Type actual, Type declared)
+    {
+        Type[] known = declared.IsInterface ? [declared, .. declared.GetInterfaces()] : [declared];
+        return PublicMembersOf(actual)
+            .Where(member => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.Always)
+            .Select(member => member.Name).Except(known.SelectMany(PublicMembersOf).Select(member => member.Name)).FirstOrDefault();
+    }
+
+    private static IEnumerable<MemberInfo> PublicMembersOf(Type type) => type.GetMembers(BindingFlags.Instance | BindingFlags.Public)
+        .Where(member => member is FieldInfo || (member is PropertyInfo { GetMethod.IsPublic: true } property
+            && property.GetIndexParameters().Length == 0));
 
     /// <summary>Also deserializes <c>{ get; private set; }</c> and <c>{ get; }</c> properties.</summary>
     private static void SetHiddenProperties(JsonTypeInfo type)

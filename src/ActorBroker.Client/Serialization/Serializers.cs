@@ -25,7 +25,7 @@ public static class Serializers
     /// <summary>For records without key, or without value.</summary>
     public static ISerializer<Ignore?> Null => NullSerde.Instance;
 
-    /// <param name="options">Null: the defaults of System.Text.Json, plus the fields of types without properties, such as tuples.</param>
+    /// <param name="options">Null writes all public properties and fields, and refuses a subclass whose own would be dropped.</param>
     public static ISerializer<T> Json<T>(JsonSerializerOptions? options = null) =>
         options is null ? new JsonSerde<T>() : new JsonSerde<T>(options);
 

@@ -1,10 +1,9 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Json;
 
 namespace ActorBroker.Client.Tests.Serialization;
 
-/// <summary>The default JSON options read what other programs write, and write what System.Text.Json does.</summary>
+/// <summary>The default JSON options read what other programs write, and drop no public member.</summary>
 public sealed class JsonCasingTests
 {
     [Theory]
@@ -25,10 +24,29 @@ public sealed class JsonCasingTests
         Assert.Equal(new Tick { Kind = "trade", Time = 5 }, Read<Tick>("""{"e":"trade","E":5}"""));
 
     [Fact]
-    public void Types_with_properties_are_written_as_System_Text_Json_writes_them()
+    public void Public_properties_and_fields_are_written()
     {
         Assert.Equal("""{"Customer":"ann","Total":20}""", Write(new Order("ann", 20)));
-        Assert.Equal(JsonSerializer.Serialize(new Account { Note = "private" }), Write(new Account { Note = "private" }));
+        Assert.Equal("""{"Balance":0,"Note":"new"}""", Write(new Account { Note = "new" }));
+    }
+
+    [Fact]
+    public void A_field_that_differs_from_a_property_only_in_case_round_trips()
+    {
+        var read = Read<Quote>(Write(new Quote { Price = 1, price = 2 }));
+
+        Assert.Equal((1, 2), (read.Price, read.price));
+    }
+
+    [Fact]
+    public void A_subclass_whose_members_would_be_dropped_is_refused()
+    {
+        Assert.Matches(
+            "Number of Card.*JsonDerivedType", Assert.Throws<RecordFormatException>(() => Write<Payment>(new Card(1, "4242"))).Message);
+        Assert.Throws<RecordFormatException>(() => Write<Payment[]>([new Payment(1), new Card(1, "4242")]));
+        Assert.Throws<RecordFormatException>(() => Write<IPaid>(new Card(1, "4242")));
+        Assert.Equal("""{"Cents":1}""", Write<Payment>(new Cash(1)));
+        Assert.Equal("""{"Cents":1}""", Write<IPaid>(new Cash(1)));
     }
 
     private static T Read<T>(string json) => Deserializers.Json<T>().Deserialize(Encoding.UTF8.GetBytes(json));
@@ -41,6 +59,28 @@ public sealed class JsonCasingTests
     }
 
     private sealed record Order(string Customer, decimal Total);
+
+    private interface IPaid
+    {
+        int Cents { get; }
+    }
+
+    private record Payment(int Cents) : IPaid;
+
+    private sealed record Card(int Cents, string Number) : Payment(Cents);
+
+    private sealed record Cash(int Cents) : Payment(Cents)
+    {
+        [System.Text.Json.Serialization.JsonIgnore]
+        public string Drawer { get; init; } = "";
+    }
+
+    private sealed class Quote
+    {
+        public int price;
+
+        public int Price { get; init; }
+    }
 
     private sealed record Tick
     {

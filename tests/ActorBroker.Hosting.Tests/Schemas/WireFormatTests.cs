@@ -127,6 +127,38 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
         Assert.Contains("named-value: HTTP 409", incompatible.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, """{"multipleOf":0.01}""", "19.99", "19.995")]
+    [InlineData(2, """{"maximum":999.99}""", "999.99", "999.9900000000000001")]
+    [InlineData(3, """{"minimum":0.3}""", "0.3", "0.29999999999999999")]
+    [InlineData(4, """{"exclusiveMinimum":0.3}""", "0.30000000000000001", "0.3")]
+    [InlineData(5, """{"exclusiveMinimum":0}""", "1e-40", "0.0")]
+    [InlineData(6, """{"type":"integer"}""", "2.0", "2.5")]
+    [InlineData(7, """{"type":"integer","minimum":0}""", "18446744073709551615", "-1e300")]
+    [InlineData(8, """{"type":"number","minimum":0}""", "1e300", "-1e-300")]
+    [InlineData(9, """{"enum":[19.9,0.00001,3]}""", "19.90", "19.8")]
+    [InlineData(10, """{"enum":[19.9,0.00001,3]}""", "0.00001", "3.5")]
+    public async Task Json_numbers_are_validated_as_they_are_written(int number, string rule, string valid, string invalid)
+    {
+        (string Schema, string Json)[] places =
+        [
+            ("RULE", "N"),
+            ("""{"properties":{"price":RULE}}""", """{"price":N}"""),
+            ("""{"additionalProperties":RULE}""", """{"price":N}"""),
+            ("""{"items":{"anyOf":[RULE]}}""", "[N]"),
+            ("""{"items":{"$ref":"#/$defs/price"},"$defs":{"price":RULE}}""", "[N]"),
+        ];
+        foreach (var (index, (schema, json)) in places.Index())
+        {
+            var serde = _ours.Json<System.Text.Json.JsonElement>(schema.Replace("RULE", rule, StringComparison.Ordinal));
+            await SendAsync(valid);
+            await Assert.ThrowsAsync<RecordFormatException>(() => SendAsync(invalid));
+
+            Task SendAsync(string text) => WriteAsync(
+                serde, $"number-{number}-{index}", System.Text.Json.JsonElement.Parse(json.Replace("N", text, StringComparison.Ordinal)));
+        }
+    }
+
     /// <summary>The payloads are those that the ProtobufSerializer of Confluent's Python client writes for the same messages.</summary>
     [Fact]
     public async Task Protobuf_has_the_bytes_of_Confluent_and_registers_its_imports()
