@@ -27,19 +27,15 @@ public static class ActorBrokerHostingExtensions
     /// <see cref="NodeStartException"/> fails the host's startup. Builder steps after this one run once the node is ready.</summary>
     /// <remarks>The application's client uses this node unless <c>actorbroker.client.contact-points</c> is set. Adds the health check
     /// <c>actorbroker.node</c>.</remarks>
-    /// <param name="options">Null: free ports, and a temporary data folder that is deleted when the host stops.</param>
-    public static AkkaConfigurationBuilder WithActorBroker(this AkkaConfigurationBuilder builder, BrokerNodeOptions? options = null)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        var node = new HostedNode(options ?? new BrokerNodeOptions());
-        return builder
-            .AddSetup(node)
-            .AddSetup(new ClientSetup(new HostedNodeNetwork(node)))
-            .AddHocon(
-                ContactPoints([HostedNodeNetwork.ContactPoint]).WithFallback(WaitsForNode).WithFallback(EndedByHost), HoconAddMode.Append)
-            .StartActors(node.StartAsync)
-            .WithHealthCheck("actorbroker.node", new NodeHealthCheck(node), tags: ClientHealth.Tags);
-    }
+    /// <param name="options">Null: free ports, and the data folder <c>actorbroker-data</c> in the host's content root.</param>
+    public static AkkaConfigurationBuilder WithActorBroker(this AkkaConfigurationBuilder builder, BrokerNodeOptions? options = null) =>
+        WithNode(builder, new HostedNode(options ?? new BrokerNodeOptions(), isTemporary: false));
+
+    /// <summary>As <see cref="WithActorBroker"/>, but for tests: the node's data is deleted when it stops.</summary>
+    /// <param name="options">Null: free ports. A data folder that they name is kept.</param>
+    public static AkkaConfigurationBuilder WithTemporaryActorBroker(
+        this AkkaConfigurationBuilder builder, BrokerNodeOptions? options = null) =>
+        WithNode(builder, new HostedNode(options ?? new BrokerNodeOptions(), isTemporary: true));
 
     /// <summary>Creates the <see cref="BrokerClient"/> at startup, and flushes its producers at shutdown.</summary>
     /// <remarks>Adds the health check <c>actorbroker.client</c>, which is unhealthy while no broker responds. For dependency injection, see
@@ -91,6 +87,18 @@ public static class ActorBrokerHostingExtensions
             ? node.Value.Serving
             : throw new InvalidOperationException(
                 $"No broker node is hosted beside actor system {system.Name}: call {nameof(WithActorBroker)} where it is configured.");
+    }
+
+    private static AkkaConfigurationBuilder WithNode(AkkaConfigurationBuilder builder, HostedNode node)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        return builder
+            .AddSetup(node)
+            .AddSetup(new ClientSetup(new HostedNodeNetwork(node)))
+            .AddHocon(
+                ContactPoints([HostedNodeNetwork.ContactPoint]).WithFallback(WaitsForNode).WithFallback(EndedByHost), HoconAddMode.Append)
+            .StartActors(node.StartAsync)
+            .WithHealthCheck("actorbroker.node", new NodeHealthCheck(node), tags: ClientHealth.Tags);
     }
 
     private static Config ContactPoints(IEnumerable<string> points) => ConfigurationFactory.ParseString(

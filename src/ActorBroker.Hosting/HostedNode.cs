@@ -12,8 +12,12 @@ namespace ActorBroker.Hosting;
 
 /// <summary>An embedded broker node, stored in the setup of the application's actor system. It is restarted if it fails or is expelled from
 /// the cluster.</summary>
-internal sealed class HostedNode(BrokerNodeOptions options) : Setup
+/// <param name="isTemporary">Whether the node's data is deleted when it stops, unless the options name a folder.</param>
+internal sealed class HostedNode(BrokerNodeOptions options, bool isTemporary) : Setup
 {
+    private const string DefaultFolder = "actorbroker-data";
+
+    private BrokerNodeOptions _options = options;
     private TaskCompletionSource<BrokerNode> _serving = Begin();
     private ILoggerFactory _loggers = NullLoggerFactory.Instance;
 
@@ -26,6 +30,12 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
         _loggers = services.GetService<ILoggerFactory>();
+        if (!isTemporary)
+        {
+            var root = services.GetService<IHostEnvironment>().ContentRootPath;
+            _options = _options with { DefaultDataFolder = Path.Combine(root, DefaultFolder) };
+        }
+
         var stopping = services.GetService<IHostApplicationLifetime>().ApplicationStopping;
         var node = await StartOnceAsync(stopping).ConfigureAwait(false);
         system.Log.Info("Broker node {0} serves clients at {1}; its data is in {2}.", node.NodeId, node.Bootstrap, node.DataFolder);
@@ -46,7 +56,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         var serving = _serving;
         try
         {
-            var node = await HostedNodeLog.StartNodeAsync(options, _loggers, stopping).ConfigureAwait(false);
+            var node = await HostedNodeLog.StartNodeAsync(_options, _loggers, stopping).ConfigureAwait(false);
             serving.SetResult(node);
             return node;
         }

@@ -139,6 +139,11 @@ public sealed class BrokerNode : IAsyncDisposable
             throw NodeConfig.InvalidSettingError(cause, options);
         }
 
+        if (settings.DataDir.Length == 0 && options.DefaultDataFolder is { } kept)
+        {
+            return await StartAsync(options with { DataFolder = kept, DefaultDataFolder = null }, cancellationToken).ConfigureAwait(false);
+        }
+
         InlineCompletions.StartLoopsIfEnabled(settings.EventLoops);
         if (options.Prepare is { } prepare)
         {

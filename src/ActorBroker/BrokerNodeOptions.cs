@@ -21,9 +21,12 @@ public sealed record BrokerNodeOptions
     /// <summary>Seed nodes, as <c>akka.tcp://ActorBroker@host:port</c>. Empty: as configured, or a new cluster.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
-    /// <summary>The data directory. If none is configured, an embedded node uses a temporary one that is never flushed and is deleted on
-    /// disposal.</summary>
+    /// <summary>The data directory. If none is configured, a node in a host uses a default one. A node for tests uses a temporary one
+    /// that is never flushed and is deleted on disposal.</summary>
     public string? DataFolder { get; init; }
+
+    /// <summary>Replaces the temporary directory of an embedded node that has none configured.</summary>
+    internal string? DefaultDataFolder { get; init; }
 
     /// <summary>0: any free port.</summary>
     public int? KafkaPort { get; init; }

@@ -20,7 +20,7 @@ public sealed class HostedBrokerTests
     public async Task Service_created_before_the_node_is_ready_produces_and_consumes()
     {
         using var host = Application(
-            akka => akka.WithActorBroker().WithActorBrokerClient(),
+            akka => akka.WithTemporaryActorBroker().WithActorBrokerClient(),
             services => services.AddSingleton<RoundTripService>()
                 .AddHostedService(provider => provider.GetRequiredService<RoundTripService>()));
         await host.StartAsync();
@@ -32,7 +32,7 @@ public sealed class HostedBrokerTests
     [Fact]
     public async Task Health_checks_report_the_state_of_node_and_client()
     {
-        using var host = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
+        using var host = Application(akka => akka.WithTemporaryActorBroker().WithActorBrokerClient());
         var checks = host.Services.GetRequiredService<HealthCheckService>();
         Assert.Contains(
             "it is starting", (await checks.CheckHealthAsync(check => check.Name == "actorbroker.node")).Entries.Single().Value.Description,
@@ -55,7 +55,7 @@ public sealed class HostedBrokerTests
     public async Task Injected_producers_are_flushed_before_the_node_stops()
     {
         using var host = Application(
-            akka => akka.WithActorBroker().WithActorBrokerClient(),
+            akka => akka.WithTemporaryActorBroker().WithActorBrokerClient(),
             services => services.AddSingleton(new ProducerOptions<string, string> { Linger = TimeSpan.FromMinutes(1) }));
         await host.StartAsync();
         var node = await NodeOf(host);
@@ -69,11 +69,39 @@ public sealed class HostedBrokerTests
         Assert.False(Directory.Exists(node.DataFolder));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Node_keeps_its_records_in_the_content_root_unless_a_setting_names_a_folder(bool isNamed)
+    {
+        var root = Directory.CreateTempSubdirectory("actorbroker-host-");
+        var folder = Path.Combine(root.FullName, isNamed ? "named" : "actorbroker-data");
+        var options = isNamed ? new BrokerNodeOptions { Set = [$"broker.data-dir={folder}"] } : null;
+        try
+        {
+            Assert.Equal((0, 1), (await SendAsync(), await SendAsync()));
+            Assert.Equal(folder, Assert.Single(root.GetDirectories()).FullName);
+        }
+        finally
+        {
+            root.Delete(recursive: true);
+        }
+
+        async Task<long> SendAsync()
+        {
+            using var host = Application(akka => akka.WithActorBroker(options).WithActorBrokerClient(), contentRoot: root.FullName);
+            await host.StartAsync();
+            var written = await host.Services.GetRequiredService<Producer<string, string>>().SendAsync(new(Topic, "alice", "apples"));
+            await host.StopAsync();
+            return written.Offset.Value;
+        }
+    }
+
     [Fact]
     public async Task Applications_with_nodes_live_side_by_side_and_reach_each_other()
     {
-        using var one = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
-        using var other = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
+        using var one = Application(akka => akka.WithTemporaryActorBroker().WithActorBrokerClient());
+        using var other = Application(akka => akka.WithTemporaryActorBroker().WithActorBrokerClient());
         await Task.WhenAll(one.StartAsync(), other.StartAsync());
         var node = await NodeOf(one);
         using var guest = Application(akka => akka.WithActorBrokerClient(node.Bootstrap));
@@ -93,7 +121,7 @@ public sealed class HostedBrokerTests
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-        using var host = Application(akka => akka.WithActorBroker(new() { KafkaPort = port }).WithActorBrokerClient());
+        using var host = Application(akka => akka.WithTemporaryActorBroker(new() { KafkaPort = port }).WithActorBrokerClient());
 
         var failed = await Assert.ThrowsAsync<NodeStartException>(() => host.StartAsync());
 
@@ -115,7 +143,7 @@ public sealed class HostedBrokerTests
     [Fact]
     public async Task Downed_node_is_restarted()
     {
-        using var host = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
+        using var host = Application(akka => akka.WithTemporaryActorBroker().WithActorBrokerClient());
         await host.StartAsync();
         var node = await NodeOf(host);
 
@@ -129,9 +157,10 @@ public sealed class HostedBrokerTests
     private static Task<BrokerNode> NodeOf(IHost host) =>
         host.Services.GetRequiredService<ActorSystem>().GetBrokerNodeAsync().WaitAsync(TimeLimit);
 
-    private static IHost Application(Action<AkkaConfigurationBuilder> configure, Action<IServiceCollection>? add = null)
+    private static IHost Application(
+        Action<AkkaConfigurationBuilder> configure, Action<IServiceCollection>? add = null, string? contentRoot = null)
     {
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true, ContentRootPath = contentRoot });
         add?.Invoke(builder.Services);
         builder.Services.AddAkka("shop", (akka, _) => configure(akka)).AddActorBrokerClient().AddHealthChecks();
         return builder.Build();

@@ -188,7 +188,7 @@ public sealed class HostedClientTests(RegistryNode node)
         var (plain, embedding) = (node.Application(), node.Application());
         plain.AddActorBrokerClient()
             .AddShareWorker<string, string, Handler<string>>(new() { GroupId = "shared-typo", Topics = ["jbos"] });
-        embedding.Services.AddAkka("shop", (akka, _) => akka.WithActorBroker().WithActorBrokerClient()).AddActorBrokerClient()
+        embedding.Services.AddAkka("shop", (akka, _) => akka.WithTemporaryActorBroker().WithActorBrokerClient()).AddActorBrokerClient()
             .AddConsumer<string, string, Handler<string>>("typo", "ordres");
         Array.ForEach([plain, embedding], builder => builder.Logging.AddProvider(log).Services.AddSingleton<Seen<string>>());
         using var one = plain.Build();
