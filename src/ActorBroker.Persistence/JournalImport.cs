@@ -81,7 +81,7 @@ public sealed class JournalImport(
     {
         var log = new EventLog((ExtendedActorSystem)system, SettingsOf("journal", journalId));
         var topic = await log.Events.OpenAsync().WaitAsync(ct).ConfigureAwait(false);
-        return TopicOffset.Of(await topic.EndsAsync(ct).ConfigureAwait(false));
+        return TopicOffset.Of(await topic.EndsAsync(ct).ConfigureAwait(false), topic.Id);
     }
 
     private async Task<(SourceJournal, SourceTags, EventLog, SnapshotLog, ImportPass)> BeginAsync(string verb, CancellationToken ct)

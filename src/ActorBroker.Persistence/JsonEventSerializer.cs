@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using ActorBroker.Client;
 using Akka.Actor;
-using Akka.Event;
 using Akka.Serialization;
 
 namespace ActorBroker.Persistence;
@@ -12,7 +11,7 @@ namespace ActorBroker.Persistence;
 internal sealed class JsonEventSerializer(ExtendedActorSystem system, IReadOnlyDictionary<string, Type> types)
     : SerializerWithStringManifest(system)
 {
-    private readonly JsonEventWriter _writer = new(loss => system.Log.Warning("An event is stored, but {0}.", loss));
+    private readonly JsonEventWriter _writer = new();
 
     /// <summary>Stored in every record, so it never changes.</summary>
     public override int Identifier => 909_201;

@@ -1,7 +1,5 @@
 using System.Collections;
-using System.Collections.Concurrent;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
@@ -12,7 +10,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Persistence;
 
 /// <summary>Writes an event only if its data can be read back. It judges values and not types, because a type whose unsupported member is
-/// never set works. A lost comparer, invalid text, or a lost field that may be a cache, only causes a warning.</summary>
+/// never set works.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class JsonEventWriter
 {
@@ -20,18 +18,14 @@ internal sealed class JsonEventWriter
 
     private static readonly JsonSerializerOptions Plain = Deserializers.JsonOptions;
 
-    private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
-
     /// <summary>Visits all but the values that have a converter, which may restore what JSON alone would lose.</summary>
     private readonly JsonSerializerOptions _checking;
 
     /// <summary>Reads each object back by itself, which is slow, to find the member that makes an event's copy differ.</summary>
     private readonly JsonSerializerOptions _comparing;
-    private readonly Action<string> _warn;
 
-    public JsonEventWriter(Action<string> warn)
+    public JsonEventWriter()
     {
-        _warn = warn;
         _checking = new(Plain)
         {
             Converters = { new JsonLosses.UntypedConverter(Remedy), new TrustedTypes() },
@@ -53,7 +47,7 @@ internal sealed class JsonEventWriter
                 _ = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), _comparing);
             }
 
-            if (InvalidText.In(value, bytes) is { } invalid) WarnOnce(invalid);
+            if (InvalidText.In(value, bytes) is { } invalid) throw new NotSupportedException($"{invalid}.");
             return bytes;
         }
         catch (NotSupportedException loss)
@@ -101,8 +95,8 @@ internal sealed class JsonEventWriter
             : null;
     }
 
-    /// <returns>Null if JSON cannot show the field's value.</returns>
-    private static bool? Differs(FieldInfo field, object value, object? copy)
+    /// <summary>Also true if the values are not equal, and JSON cannot show them.</summary>
+    private static bool IsLost(FieldInfo field, object value, object? copy)
     {
         try
         {
@@ -110,7 +104,7 @@ internal sealed class JsonEventWriter
         }
         catch (Exception e) when (e is NotSupportedException or InvalidOperationException or JsonException)
         {
-            return null;
+            return true;
         }
     }
 
@@ -139,7 +133,7 @@ internal sealed class JsonEventWriter
     private static bool IsLazy(FieldInfo field) =>
         field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);
 
-    private void AddChecks(JsonTypeInfo type)
+    private static void AddChecks(JsonTypeInfo type)
     {
         foreach (var property in type.Properties.Where(property => property.CustomConverter is not null))
         {
@@ -147,7 +141,7 @@ internal sealed class JsonEventWriter
         }
 
         JsonLosses.OnLostSubtype(type, Refuse);
-        JsonLosses.OnLostComparer(type, WarnOnce);
+        JsonLosses.OnLostComparer(type, Refuse);
         if (LossOf(type) is { } loss)
         {
             type.OnSerializing += _ => Refuse(loss);
@@ -171,32 +165,16 @@ internal sealed class JsonEventWriter
         }
     }
 
-    private void CheckFields(object value, Type type, FieldInfo[] fields)
+    private static void CheckFields(object value, Type type, FieldInfo[] fields)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, type, Plain);
         var copy = ReadBack(bytes, type);
 
         // This also fills the caches behind the copy's properties.
-        var looksEqual = JsonSerializer.SerializeToUtf8Bytes(copy, type, Plain).AsSpan().SequenceEqual(bytes);
-        foreach (var field in fields)
+        _ = JsonSerializer.SerializeToUtf8Bytes(copy, type, Plain);
+        if (Array.Find(fields, field => IsLost(field, value, copy)) is { } lost)
         {
-            var differs = Differs(field, value, copy);
-            if (differs == true && (!looksEqual || field.IsInitOnly || field.IsDefined(typeof(CompilerGeneratedAttribute))))
-            {
-                Refuse(JsonLosses.OfField(field, type));
-            }
-            else if (differs != false)
-            {
-                WarnOnce(JsonLosses.OfField(field, type));
-            }
-        }
-    }
-
-    private void WarnOnce(string loss)
-    {
-        if (_warned.TryAdd(loss, true))
-        {
-            _warn(loss);
+            Refuse(JsonLosses.OfField(lost, type));
         }
     }
 

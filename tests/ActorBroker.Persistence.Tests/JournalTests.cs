@@ -128,6 +128,19 @@ public sealed class JournalTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task An_existing_topic_without_a_flush_setting_gets_one_from_its_writer()
+    {
+        await using var first = await broker.StartAsync();
+        await first.WriteAsync("a", 1);
+        await first.Client.Admin.AlterConfigsAsync(first.Events, reset: ["flush.policy"]);
+        await using var second = await broker.StartAsync(first.Name);
+
+        await second.WriteAsync("a", 2);
+
+        Assert.Equal("before-ack", await FlushPolicyAsync(second, second.Events));
+    }
+
+    [Fact]
     public async Task An_existing_topic_keeps_its_flush_policy()
     {
         await using var first = await broker.StartAsync(

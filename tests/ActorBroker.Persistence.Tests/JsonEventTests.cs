@@ -4,8 +4,6 @@ using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Hosting;
-using Akka.Actor;
-using Akka.Event;
 
 namespace ActorBroker.Persistence.Tests;
 
@@ -34,6 +32,9 @@ public sealed class JsonEventTests(BrokerFixture broker)
             (new Counter().Add(), "_count of Counter.*JsonInclude"),
             (new Priced([new(2)]), "Cents of Scaled changes.*constructor"),
             (new Noted(new("hi")), "StringBuilder.*another type"),
+            (new Order { Extras = new(StringComparer.OrdinalIgnoreCase) }, @"default comparer.*\$\.Extras"),
+            (new Card(1, "\U0001F375"[..1]), @"Card.*surrogate.*\$\.Number"),
+            (new Sealed().With(7), "_secret of Sealed.*JsonIgnore"),
         ];
         await using var app = await StartAsync(cases.Select(each => each.Event));
         var entity = await app.WriteAsync("a", new Order());
@@ -45,7 +46,7 @@ public sealed class JsonEventTests(BrokerFixture broker)
     }
 
     [Fact]
-    public async Task Events_whose_data_is_recovered_are_stored_despite_caches_converters_comparers_and_unused_members()
+    public async Task Events_whose_data_is_recovered_are_stored_despite_caches_converters_and_unused_members()
     {
         var cached = new Cached("tea");
         Assert.Equal(3, cached.Measure());
@@ -54,7 +55,7 @@ public sealed class JsonEventTests(BrokerFixture broker)
             cached,
             new Converted(new Card(1, "4242"), [new Sku("tea")]),
             new Order { Payment = new(1), Steps = new([1]), Extras = new() { ["note"] = JsonSerializer.SerializeToElement(1) } },
-            new Order { Extras = new(StringComparer.OrdinalIgnoreCase) },
+            new Sku("\uFFFD\U0001F375"),
             new Labelled(new HashSet<string> { "gift" }),
             new Drawn(new Circle(2), [1, 2], [3], (4, "four"), new("five", 5), Tuple.Create(6)),
         ];
@@ -74,20 +75,6 @@ public sealed class JsonEventTests(BrokerFixture broker)
         await app.WriteAsync("a", new Computed(1));
 
         Assert.Equal([new Computed(1)], (await app.RecoverAsync("a")).Replayed);
-    }
-
-    [Fact]
-    public async Task A_truncated_emoji_causes_a_warning_with_its_member_and_valid_text_causes_none()
-    {
-        await using var app = await broker.StartAsync(
-            settings: "akka.loglevel = WARNING", more: akka => akka.WithJsonEvents(typeof(Sku), typeof(Card)));
-        using var inbox = Inbox.Create(app.System);
-        app.System.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
-
-        await app.WriteAsync("a", new Sku("\uFFFD\U0001F375"), new Card(1, "\U0001F375"[..1]));
-
-        var warning = inbox.ReceiveWhere(each => $"{each}".Contains("surrogate", StringComparison.Ordinal), Application.Limit);
-        Assert.Matches(@"Card.*\$\.Number", $"{warning}");
     }
 
     private Task<Application> StartAsync(IEnumerable<object> events) =>
@@ -176,11 +163,24 @@ public sealed class JsonEventTests(BrokerFixture broker)
         }
     }
 
+    private sealed class Sealed
+    {
+        private int _secret;
+
+        public Sealed With(int secret)
+        {
+            _secret += secret;
+            return this;
+        }
+    }
+
     private sealed class Cached(string text)
     {
         private readonly Lazy<int> _lazy = new(() => 0);
         private readonly Type _kind = typeof(Cached);
         private string? _upper;
+
+        [JsonIgnore]
         private int? _length;
 
         public string Text => text;

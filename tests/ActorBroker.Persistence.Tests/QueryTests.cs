@@ -102,6 +102,31 @@ public sealed class QueryTests(BrokerFixture broker)
         }
 
         Assert.Throws<FormatException>(() => new TopicOffset("1,-2"));
+        Assert.Throws<FormatException>(() => new TopicOffset("1,2@orders"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_stored_offset_is_refused_by_a_recreated_topic_unless_it_has_no_id(int partitions)
+    {
+        var settings = $"akka.persistence.journal.actorbroker.partitions = {partitions}";
+        await using var first = await broker.StartAsync(settings: settings);
+        await first.WriteAsync("a", "old");
+        var stored = Assert.Single(await first.AllAsync(first.Queries.CurrentAllEvents(Offset.NoOffset()))).Offset;
+        await first.Client.Admin.DeleteTopicAsync(first.Events);
+        await using var app = await broker.StartAsync(first.Name, settings);
+        await app.WriteAsync("a", "1", "2");
+
+        // One topic in 8,191 has the same tag in a Sequence.
+        var fresh = (await app.AllAsync(app.Queries.CurrentAllEvents(Offset.NoOffset())))[0].Offset;
+        if (stored is Sequence && stored.Equals(fresh)) return;
+        var text = (stored as TopicOffset)?.Value;
+        var failure = await app.FailureAsync(app.Queries.CurrentAllEvents(text is null ? stored : new TopicOffset(text)));
+
+        Assert.Matches($"another topic than the present {app.Events}.*pass (Offset.Sequence.1|new TopicOffset)", failure.Message);
+        var withoutId = text is null ? Offset.Sequence(1) : new TopicOffset(text.Split('@')[0]);
+        Assert.Equal(["2"], await app.EventsAsync(app.Queries.CurrentAllEvents(withoutId)));
     }
 
     [Fact]

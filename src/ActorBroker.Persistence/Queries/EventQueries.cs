@@ -30,7 +30,8 @@ internal sealed class EventQueries
         _warnings = Logging.GetLogger(system, typeof(EventQueries));
         _clock = BrokerClient.Get(system).Admin.Options.Clock;
         _adapters = persistence.AdaptersFor(plugin);
-        _log = new EventLog(system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")));
+        _log = new EventLog(
+            system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")), isReadOnly: true);
         _refreshInterval = config.GetTimeSpan("refresh-interval", allowInfinite: false);
         if (_refreshInterval <= TimeSpan.Zero)
         {
@@ -90,7 +91,7 @@ internal sealed class EventQueries
         async IAsyncEnumerable<EventEnvelope> ContinueAsync()
         {
             var topic = await source.OpenAsync(ct).ConfigureAwait(false);
-            next ??= TopicOffset.StartOf(offset, topic.Name, topic.Partitions);
+            next ??= TopicOffset.StartOf(offset, topic);
             var sequences = new SequenceTracker(_log, topic, await _log.Deletions.ReadAllAsync(ct).ConfigureAwait(false));
             await foreach (var arrived in topic.ScanAsync(next, isLive, ct).ConfigureAwait(false))
             {
@@ -103,7 +104,7 @@ internal sealed class EventQueries
                     if (!isDeleted && (tag is null || PayloadCodec.Texts(record.Headers, EventHeaders.Tag).Contains(tag))
                         && _log.Codec.Decode(persistenceId, record) is { } persistent)
                     {
-                        foreach (var envelope in Adapt(persistent, record, TopicOffset.Of(next)))
+                        foreach (var envelope in Adapt(persistent, record, TopicOffset.Of(next, topic.Id)))
                         {
                             yield return envelope;
                         }
