@@ -160,7 +160,7 @@ tests:
           - labels: '{alertname="BrokerDataSetAside"}'
             value: 1
 
-  # A node stores a condition unchecked.
+  # A node stores a dead letter unchecked.
   - interval: 1m
     input_series:
       - series: 'actorbroker_unchecked_alarms{job="actorbroker", instance="one"}'

@@ -119,7 +119,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook_url: docs/reference/runbook.md#unchecked-records
-          summary: "{{ $labels.instance }} has stored records without checking their conditions or schemas"
+          summary: "{{ $labels.instance }} has stored dead letters without validating their schemas"
           description: "`actorbroker doctor` names the topic and the remedy."
 
       - alert: BrokerUpgradeNotFinalized

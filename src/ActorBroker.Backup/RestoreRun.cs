@@ -334,6 +334,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         state.Added = await new RestoredRetention(folder, entry, io.Clock)
             .ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
         state.KeepsOffsets = !options.Renumbers && effective.ContainsKey(LinkNames.Source);
+        state.DeclinesIndex = !state.KeepsOffsets && effective.ContainsKey(KeyNames.Index);
         if (!state.KeepsOffsets && !options.Renumbers) Report($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
         var (hasDelayed, hasVersions) = state.KeepsOffsets ? default : await DelayedBatches.InspectAsync(folder, entry, cancellationToken);
         if (hasDelayed) Report($"warning: the pending delayed records of {state.Name} are NOT restored");

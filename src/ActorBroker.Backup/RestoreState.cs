@@ -48,6 +48,10 @@ internal sealed class RestoredTopic
     /// 0.</summary>
     public bool KeepsOffsets { get; set; }
 
+    /// <summary>Whether the topic has <c>key.index=false</c> during the restore, so that it accepts old records with the header
+    /// <c>expected-version</c>. Records that keep their offsets are not checked, and other brokers lack the setting.</summary>
+    public bool DeclinesIndex { get; set; }
+
     /// <summary>Final settings that the restore has chosen, in addition to the topic's own.</summary>
     public Dictionary<string, string> Added { get; set; } = [];
 

@@ -12,8 +12,13 @@ internal sealed record RestoreTopic(
     public IReadOnlyList<PartitionRestore> Parts { get; set; } = [];
 
     /// <summary>The settings with which the topic is created.</summary>
-    public Dictionary<string, string> FirstSettings => !State.KeepsOffsets ? Settings.DuringRestore
-        : new(Settings.DuringRestore) { [LinkNames.Source] = SameOffsetsRestore.Token, [RestoredRetention.Policy] = "delete" };
+    public Dictionary<string, string> FirstSettings => State switch
+    {
+        { KeepsOffsets: true } =>
+            new(Settings.DuringRestore) { [LinkNames.Source] = SameOffsetsRestore.Token, [RestoredRetention.Policy] = "delete" },
+        { DeclinesIndex: true } => new(Settings.DuringRestore) { [KeyNames.Index] = "false" },
+        _ => Settings.DuringRestore,
+    };
 
     /// <summary>Opens the topic to producers by removing its link setting, which made it a read-only copy. Retention stays off until
     /// <c>FinishAsync</c>.</summary>

@@ -24,7 +24,7 @@ internal sealed class RestoredSettings
         "retention.ms", "retention.bytes",
         ValidationNames.Key, ValidationNames.Value, ValidationNames.ConfluentKey, ValidationNames.ConfluentValue,
         KeyNames.Index,    // an index would give renumbered records new versions
-        KeyNames.Partitioner, KeyNames.Interrupted,    // with these, a topic refuses old records that have the header expected-version
+        KeyNames.Partitioner, KeyNames.Interrupted,    // an interrupted index refuses old records that have the header expected-version
     ];
 
     /// <param name="changes">The user's overrides. An empty value selects the cluster's default.</param>

@@ -164,7 +164,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             CommittedOffsets = settings.Groups.OffsetCache,
             Events = events,
         };
-        _services = services = WithRecordChecks(services, environment.NewId);
+        _services = services = services with { Validation = CreateValidation(services, environment.NewId) };
         var (clientListeners, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LeadershipChecks(self, image, directory, _log);
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(clientListeners, services, table)), "kafka");
@@ -181,9 +181,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         BucketActor.Fence(storage.Bucket, _image, _settings.NodeId, Self);
         storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, _image, _settings.NodeId).RunAsync;
     }
-
-    private NodeServices WithRecordChecks(NodeServices node, Func<Guid> newId) =>
-        node with { Validation = CreateValidation(node, newId), UncheckedConditions = new(_log, _events, node.Clock, node.Trash) };
 
     /// <summary>It reads the registry through the real routes, whatever faults a test injects for clients.</summary>
     private SchemaValidation CreateValidation(NodeServices node, Func<Guid> newId)

@@ -35,7 +35,7 @@ internal sealed class TopicsRoute(NodeServices node, BrokerClient client)
             throw HttpRefusal.BadRequest($"Topic {topic} has no partition {wrong}. Use 0 to {partitions - 1}, or name none.");
         }
 
-        if (node.Metadata.Current.Topic(topic) is { } image && KeySettings.IsConfiguredIn(image.Configs))
+        if (node.Metadata.Current.Topic(topic) is not { } image || !KeySettings.IsDeclinedIn(image.Configs))
         {
             records.ForEach(KeyRoutes.RefuseConditionHeader);
         }

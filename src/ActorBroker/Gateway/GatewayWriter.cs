@@ -86,8 +86,7 @@ internal sealed class GatewayWriter(
 
         if (permissions is not null)
         {
-            return new ProduceAdmission(node, permissions, request.ClientId)
-                .Admit(request.ResolvedPartition, route.Settings, bytes, out admitted);
+            return new ProduceAdmission(node, permissions).Admit(request.ResolvedPartition, route.Settings, bytes, out admitted);
         }
 
         var tooLarge = BatchAdmission.Recompress(request.ResolvedPartition, route.Settings, ViewOf(bytes), int.MaxValue, out var packed);

@@ -38,7 +38,7 @@ internal sealed class BrokerMeter : IDisposable
         _meter.CreateObservableGauge(
             "actorbroker.trash.alarms", () => node.TrashAlarms, "{entry}", "Data that was set aside, and rollbacks that were noticed.");
         _meter.CreateObservableGauge(
-            "actorbroker.unchecked.alarms", () => node.UncheckedAlarms, "{entry}", "Alarms about unchecked conditions or dead letters.");
+            "actorbroker.unchecked.alarms", () => node.UncheckedAlarms, "{entry}", "Alarms about dead letters that were not validated.");
         RegisterCluster(node);
         RegisterResources(node);
     }

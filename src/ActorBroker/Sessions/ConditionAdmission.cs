@@ -1,6 +1,8 @@
+using System.Text;
 using ActorBroker.Controller;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions;
@@ -71,9 +73,33 @@ internal static class ConditionAdmission
         bool Fits(string partitioner, ReadOnlySpan<byte> key) => KeyPartitioner.PartitionOf(partitioner, key, count) == partition.Partition;
     }
 
+    /// <summary>Whether each record with the header is a retry or a dead letter. Its own topic has stored that header as data, because an
+    /// index would have replaced it.</summary>
+    public static bool AreCopies(BatchView batch)
+    {
+        using var records = new RecordReader(batch);
+        foreach (var record in records)
+        {
+            if (VersionHeaders.Expected(record) != VersionHeaders.Absent && !HasOrigin(record)) return false;
+        }
+
+        return true;
+    }
+
+    private static bool HasOrigin(in Record record)
+    {
+        foreach (var header in record.Headers)
+        {
+            if (Ascii.Equals(header.KeyUtf8, DeadLetterHeaders.Origin) || Ascii.Equals(header.KeyUtf8, RetryHeaders.Origin)) return true;
+        }
+
+        return false;
+    }
+
     private static string? WhyUncheckable(
         TopicPartition partition, KeySettings topic, BatchView batch, bool isDelayed, in Record record, long expected) =>
-        !topic.IsIndexed ? $"the topic has no key index: set {KeyNames.Index}=true, or remove the header"
+        !topic.IsIndexed ? $"the topic has no key index: set {KeyNames.Index}=true. If the header is no condition, rename it, or set "
+            + $"{KeyNames.Index}=false{(topic.IsInterrupted ? $" and {KeyNames.Interrupted}=false" : "")}"
         : topic.IsMisplaced ? KeySettings.ProblemIn(partition.Topic, topic.Status)
         : batch.IsTransactional ? "conditions are not supported in transactions: use an idempotent producer"
         : isDelayed ? "conditions are not supported for delayed records, or in a batch with them"

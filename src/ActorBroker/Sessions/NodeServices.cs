@@ -83,9 +83,6 @@ internal sealed record NodeServices(
     /// <summary>Null if events are disabled.</summary>
     public EventRecorder? Events { get; init; }
 
-    /// <summary>Null only in tests.</summary>
-    public UncheckedConditions? UncheckedConditions { get; init; }
-
     public NodeLimits Limits { get; } = new(Settings, Storage.Clock);
 
     /// <summary>A reading of the node's clock, to be compared with others of the same node.</summary>

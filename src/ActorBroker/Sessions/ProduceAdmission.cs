@@ -45,7 +45,7 @@ internal readonly record struct AdmittedBatch(
 
 /// <summary>The checks that a new batch passes before schema validation, whether it has come in a Produce request or through the Akka
 /// gateway.</summary>
-internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions permissions, string? clientId)
+internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions permissions)
 {
     public string? TransactionalId { get; init; }
 
@@ -93,7 +93,7 @@ internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions p
 
         var hasConditions = false;
         var problem = times.MayHaveCondition || topic.Keys.IsIndexed
-            ? CheckKeys(partition, topic.Keys, batch, split is not null, out hasConditions)
+            ? CheckKeys(partition, topic, batch, split is not null, out hasConditions)
             : null;
         if (problem is { Adopts: null })
         {
@@ -127,8 +127,10 @@ internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions p
                 .Split(partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), BytesAvailable, out split);
     }
 
-    private ConditionProblem? CheckKeys(TopicPartition partition, KeySettings keys, BatchView batch, bool isDelayed, out bool hasConditions)
+    private ConditionProblem? CheckKeys(
+        TopicPartition partition, TopicSettings topic, BatchView batch, bool isDelayed, out bool hasConditions)
     {
+        var keys = topic.Keys;
         hasConditions = false;
 
         // A mirror copies the headers of another cluster, where they are data.
@@ -137,15 +139,14 @@ internal readonly struct ProduceAdmission(NodeServices node, ClientPermissions p
             return null;
         }
 
-        if (keys is { IsIndexed: false, IsConfigured: false } && !RequiresKeyIndex)
+        if (!keys.IsIndexed && !RequiresKeyIndex && (keys.IsDeclined || topic.Delivery.IsRetry || ConditionAdmission.AreCopies(batch)))
         {
-            node.UncheckedConditions?.Inspect(partition, batch, clientId);
             return null;
         }
 
         // The partition gets a new setting later than the node's metadata does.
         if (keys is { IsIndexed: true, Partitioner.Length: 0, Partitions: > 1 }
-            && (Adopted ?? (node.Metadata.Current.Topic(partition.Topic) is { } topic ? KeySettings.PartitionerIn(topic.Configs) : null))
+            && (Adopted ?? (node.Metadata.Current.Topic(partition.Topic) is { } image ? KeySettings.PartitionerIn(image.Configs) : null))
             is { } partitioner)
         {
             keys = keys with { Partitioner = partitioner };

@@ -15,8 +15,8 @@ internal sealed record KeySettings(bool IsIndexed, string Partitioner)
     /// <summary>The index was turned off, so versions may have been lost.</summary>
     public bool IsInterrupted { get; init; }
 
-    /// <summary>The topic has a setting of the key index, so no program of an earlier release relies on it to ignore conditions.</summary>
-    public bool IsConfigured { get; init; }
+    /// <inheritdoc cref="IsDeclinedIn"/>
+    public bool IsDeclined { get; init; }
 
     /// <summary>The partition count of an indexed topic.</summary>
     public int Partitions { get; init; } = 1;
@@ -32,7 +32,8 @@ internal sealed record KeySettings(bool IsIndexed, string Partitioner)
     public static IEnumerable<TopicSetting> All() =>
     [
         new(KeyNames.Index, TopicSettingType.Boolean, "it must be true or false",
-            "Indexes the records by key, for reads by key and conditional appends. The partition count is then fixed.",
+            "Indexes the records by key, for reads by key and conditional appends. The partition count is then fixed. An explicit "
+                + "false stores the header expected-version as data.",
             (s, v) => bool.TryParse(v, out var isOn) ? s with { Keys = s.Keys with { IsIndexed = isOn } } : null,
             s => s.Keys.IsIndexed ? "true" : "false"),
         new(KeyNames.Partitioner, TopicSettingType.Text,
@@ -52,8 +53,11 @@ internal sealed record KeySettings(bool IsIndexed, string Partitioner)
             (s, v) => s with { Keys = s.Keys with { Status = v } }, s => s.Keys.Status),
     ];
 
-    public static bool IsConfiguredIn(ImmutableDictionary<string, string> configs) => configs.ContainsKey(KeyNames.Index)
-        || configs.ContainsKey(KeyNames.Partitioner) || configs.ContainsKey(KeyNames.Interrupted);
+    /// <summary>The topic itself says <c>key.index=false</c>, so the header of a condition is data there. That does not hold for an index
+    /// that was turned off, on which writers may still rely.</summary>
+    public static bool IsDeclinedIn(ImmutableDictionary<string, string> configs) =>
+        configs.ContainsKey(KeyNames.Index) && !IsIndexedIn(configs)
+        && !HasEffect(KeyNames.Interrupted, configs.GetValueOrDefault(KeyNames.Interrupted, ""));
 
     public static string StatusIn(ImmutableDictionary<string, string> configs) => configs.GetValueOrDefault(KeyNames.Status, "");
 

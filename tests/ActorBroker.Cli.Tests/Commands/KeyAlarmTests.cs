@@ -5,7 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>What the operator sees of keys in the wrong partition, and of conditions that are not checked.</summary>
+/// <summary>What the operator sees of keys in the wrong partition.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class KeyAlarmTests : IAsyncLifetime
 {
@@ -30,7 +30,7 @@ public sealed class KeyAlarmTests : IAsyncLifetime
         await Eventually.TrueAsync(async () => (await admin.DescribeQuorumAsync()).Members.Count(each => each.IsVoter) == 3, TimeLimit);
         await admin.CreateTopicAsync(new NewTopic("carts", 4, 3));
         var crc32 = KeyPartitioner.PartitionOf("crc32", "alice"u8, 4);
-        await new PartitionBatches(admin, new("carts", crc32)).AppendAsync([BatchOf(null)]);
+        await new PartitionBatches(admin, new("carts", crc32)).AppendAsync([Batch()]);
 
         await admin.AlterConfigsAsync("carts", new Dictionary<string, string> { ["key.index"] = "true", ["key.partitioner"] = "murmur2" });
 
@@ -47,30 +47,10 @@ public sealed class KeyAlarmTests : IAsyncLifetime
         Assert.DoesNotContain("misplaced-keys", (await survivor.RunAsync("doctor --json")).Output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Unchecked_condition_is_reported_once_for_each_topic()
-    {
-        _nodes.Add(await StartAsync(1));
-        using var admin = new BrokerAdmin(_nodes[0].Bootstrap);
-        foreach (var topic in (string[])["first", "second"])
-        {
-            await admin.CreateTopicAsync(new NewTopic(topic, 1));
-            await new PartitionBatches(admin, new(topic, 0)).AppendAsync([BatchOf("7"), BatchOf("7"), BatchOf("7")]);
-        }
-
-        var lines = await _nodes[0].ExpectAsync(
-            "--kind key-index", "node 1 did not check a condition in first-0: …actorbroker topics alter first --config key.index=true…",
-            "node 1 did not check a condition in second-0: …");
-
-        Assert.Equal(2, lines.Count(line => line.Contains("did not check", StringComparison.Ordinal)));
-    }
-
-    private static byte[] BatchOf(string? expected)
+    private static byte[] Batch()
     {
         var batch = new BatchWriter();
-        batch.Add(
-            TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "alice"u8, "tea"u8,
-            expected is null ? null : [new RecordHeader("expected-version", System.Text.Encoding.ASCII.GetBytes(expected))]);
+        batch.Add(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "alice"u8, "tea"u8);
         return batch.ToArray();
     }
 

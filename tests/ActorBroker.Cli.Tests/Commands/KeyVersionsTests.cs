@@ -177,7 +177,7 @@ public sealed class KeyVersionsTests(LinkFixture link) : IClassFixture<LinkFixtu
         var batch = new BatchWriter();
         batch.Add(
             TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "alice"u8, "tea"u8, [new RecordHeader("expected-version", Kept)]);
-        await admin.CreateTopicAsync(new NewTopic(topic, 4));
+        await admin.CreateTopicAsync(new NewTopic(topic, 4, Configs: new Dictionary<string, string> { ["key.index"] = "false" }));
         await new PartitionBatches(admin, new(topic, KeyPartitioner.PartitionOf("crc32", "alice"u8, 4))).AppendAsync([batch.ToArray()]);
         await admin.AlterConfigsAsync(topic, new Dictionary<string, string> { ["key.index"] = "true", ["key.partitioner"] = "murmur2" });
     }

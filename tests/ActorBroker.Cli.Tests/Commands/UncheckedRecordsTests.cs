@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>The alarm for records that a topic has stored without a check that their producer or the topic asks for.</summary>
+/// <summary>The alarm for dead letters that a topic has stored without the validation that it asks for.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class UncheckedRecordsTests : IAsyncLifetime
 {
@@ -32,16 +32,6 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Condition_for_a_topic_without_an_index_is_stored_with_a_lasting_alarm()
-    {
-        await RunAsync("topics create carts --partitions 1");
-
-        await ProduceAsync("carts", "expected-version");
-
-        await AssertAlarmLastsUntilPurgedAsync("carts", "key.index=true");
-    }
-
-    [Fact]
     public async Task Dead_letter_for_a_validated_topic_is_stored_with_a_lasting_alarm()
     {
         await RunAsync("groups retry billing --delays 1s");
@@ -58,12 +48,12 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
     [Fact]
     public async Task Alarm_does_not_make_the_name_of_a_deleted_topic_ambiguous()
     {
-        await RunAsync("topics create carts --partitions 1");
-        await ProduceAsync("carts", "expected-version");
+        await StoreUncheckedAsync("carts");
         await AlarmAsync();
-        await RunAsync("topics delete carts");
+        await RunAsync("topics delete carts.retry");
+        await RunAsync("topics delete carts.dead-letters");
 
-        await RunAsync("trash purge carts");
+        await RunAsync("trash purge carts.dead-letters");
 
         await AlarmAsync();
     }
@@ -72,23 +62,19 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
     [Trait("Remedy", Check)]
     public async Task Command_that_doctor_suggests_ends_the_alarm_of_one_topic()
     {
-        foreach (var topic in (string[])["carts", "accounts"])
-        {
-            await RunAsync($"topics create {topic} --partitions 1");
-            await ProduceAsync(topic, "expected-version");
-        }
+        await StoreUncheckedAsync("carts");
+        await StoreUncheckedAsync("accounts");
 
         var alarms = await Eventually.GetAsync(CommandsByTopicAsync, found => found.Count == 2);
-        await FollowAsync("carts");
+        await FollowAsync("carts.dead-letters");
 
-        Assert.Equal(["accounts"], (await CommandsByTopicAsync()).Keys);
-        await FollowAsync("accounts");
-        await RunAsync("doctor --strict");
-        Assert.Equal("tea", (await _node.RunAsync("get carts alice")).Ok().Output.TrimEnd());
+        Assert.Equal(["accounts.dead-letters"], (await CommandsByTopicAsync()).Keys);
+        await FollowAsync("accounts.dead-letters");
+        Assert.Empty(await CommandsByTopicAsync());
 
         async Task FollowAsync(string topic)
         {
-            await RunAsync($"topics alter {topic} --config key.index=true");
+            await RunAsync($"topics alter {topic} --config schema.validation.action=warn");
             await RunAsync(alarms[topic].Split(" --bootstrap ")[0]["actorbroker ".Length..]);
         }
 
@@ -98,13 +84,12 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("carts", $"add --kind {Check}")]
-    [InlineData("carts --kind possible-loss", "no possible-loss entry of 'carts'")]
+    [InlineData("carts.dead-letters", $"add --kind {Check}")]
+    [InlineData("carts.dead-letters --kind possible-loss", "no possible-loss entry of 'carts.dead-letters'")]
     [InlineData($"cart --kind {Check}", $"no {Check} entry of 'cart'")]
     public async Task Purge_that_does_not_select_the_alarm_fails_and_says_why(string arguments, string error)
     {
-        await RunAsync("topics create carts --partitions 1");
-        await ProduceAsync("carts", "expected-version");
+        await StoreUncheckedAsync("carts");
         await AlarmAsync();
 
         var run = await _node.RunAsync($"trash purge {arguments}");
@@ -144,6 +129,13 @@ public sealed class UncheckedRecordsTests : IAsyncLifetime
         await RunAsync($"trash purge --kind {Check}");
         Assert.DoesNotContain(Check, await DoctorAsync(), StringComparison.Ordinal);
         Assert.Equal(0, Gauge("actorbroker.unchecked.alarms"));
+    }
+
+    private async Task StoreUncheckedAsync(string group)
+    {
+        await RunAsync($"groups retry {group} --delays 1s");
+        await RunAsync($"topics alter {group}.dead-letters --config schema.validation.value=full");
+        await ProduceAsync($"{group}.retry", "retry.give-up");
     }
 
     private async Task ProduceAsync(string topic, string header)

@@ -81,7 +81,8 @@ public sealed class ConditionalAppendTests(KeyNode node) : IClassFixture<KeyNode
     }
 
     [Theory]
-    [InlineData("plain", "k", "0", "key.index=false", "has no key index")]
+    [InlineData("plain", "k", "0", "retention.ms=-1", "has no key index")]
+    [InlineData("interrupted", "k", "0", "key.index=false key.index.interrupted=true", "has no key index")]
     [InlineData("partitioner", "k", "0", "key.partitioner=murmur2", "has no key index")]
     [InlineData("keyless", null, "0", Indexed, "has no key")]
     [InlineData("negative", "k", "-1", Indexed, "decimal number")]
@@ -104,6 +105,32 @@ public sealed class ConditionalAppendTests(KeyNode node) : IClassFixture<KeyNode
 
         Assert.Equal((short)ErrorCode.InvalidRecord, response.ErrorCode);
         Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("dead-letter.origin")]
+    [InlineData("retry.origin")]
+    public async Task Copy_of_a_failed_record_keeps_the_header_as_data(string mark)
+    {
+        await node.CreateAsync($"copy-{mark}", 1);
+        var batch = new BatchWriter();
+        batch.Add(
+            TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "k"u8, "v"u8,
+            [new("expected-version", Bytes("7")), new(mark, Bytes("orders-0@1"))]);
+
+        Assert.Equal(0, (await node.ProduceAsync($"copy-{mark}", 0, batch)).ErrorCode);
+    }
+
+    [Fact]
+    public async Task Topic_whose_index_was_turned_off_refuses_conditions()
+    {
+        await node.CreateAsync("turned-off", 1, Indexed);
+
+        await node.Admin.AlterConfigsAsync("turned-off", Configs("key.index=false"));
+
+        await Eventually.GetAsync(
+            () => node.ProduceAsync("turned-off", 0, Batch(("k", "7"))),
+            response => response.ErrorMessage!.Contains("has no key index", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -135,11 +162,11 @@ public sealed class ConditionalAppendTests(KeyNode node) : IClassFixture<KeyNode
     [Theory]
     [InlineData("7", CompressionCodec.None)]
     [InlineData("v1.2", CompressionCodec.Gzip)]
-    public async Task Topic_that_never_had_an_index_stores_the_header_as_earlier_releases_did(string value, CompressionCodec codec)
+    public async Task Topic_that_declines_the_index_stores_the_header_as_data(string value, CompressionCodec codec)
     {
         var (topic, batch) = ($"released-{codec}", Batch(("k", value), (null, value)));
         batch.Codec = codec;
-        await node.CreateAsync(topic, 1);
+        await node.CreateAsync(topic, 1, "key.index=false");
 
         Assert.Equal(0, (await node.ProduceAsync(topic, 0, batch)).ErrorCode);
 
@@ -166,7 +193,7 @@ public sealed class ConditionalAppendTests(KeyNode node) : IClassFixture<KeyNode
         var keys = await node.CreateAsync("recreated", 1, Indexed);
         await keys.AppendAsync(Bytes("k"), 0, Values("v"));
         await node.Admin.DeleteTopicAsync("recreated");
-        await node.CreateAsync("recreated", 1);
+        await node.CreateAsync("recreated", 1, "key.index=false");
 
         var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => keys.AppendAsync(Bytes("k"), 1, Values("v")));
 

@@ -38,14 +38,14 @@ public sealed class GatewayConditionTests(KeyNode node) : IClassFixture<KeyNode>
     }
 
     [Fact]
-    public async Task Topic_without_key_settings_stores_the_header_and_one_with_them_refuses_it()
+    public async Task Topic_without_an_index_refuses_the_header_unless_it_declines_the_index()
     {
         await node.CreateAsync("plain", 1);
         await node.CreateAsync("off", 1, "key.index=false");
         await Task.WhenAll(node.ProduceAsync("plain", 0, Batch(("a", null))), node.ProduceAsync("off", 0, Batch(("a", null))));
 
-        Assert.IsType<Door.Produced>(await SendAsync("plain", "v", "7"));
-        var refused = Assert.IsType<Door.ProduceFailed>(await SendAsync("off", "v", "7"));
+        Assert.IsType<Door.Produced>(await SendAsync("off", "v", "7"));
+        var refused = Assert.IsType<Door.ProduceFailed>(await SendAsync("plain", "v", "7"));
         Assert.Contains("has no key index", refused.Reason, StringComparison.Ordinal);
     }
 

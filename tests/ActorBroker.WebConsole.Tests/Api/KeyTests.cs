@@ -97,12 +97,16 @@ public sealed class KeyTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_topic_without_key_settings_stores_a_posted_header_named_like_the_condition()
+    public async Task Only_a_topic_that_declines_the_index_stores_a_posted_header_named_like_the_condition()
     {
         var cluster = await fixture.UnsecuredAsync();
         await cluster.CreateAsync("released");
+        Assert.Equal(
+            BadRequest, (await SendAsync(cluster.Api, "POST", "/topics/released?header=expected-version:0", "lost")).Head.Status);
+        await cluster.Admin.AlterConfigsAsync("released", new Dictionary<string, string> { ["key.index"] = "false" });
 
-        Assert.Equal(OK, (await SendAsync(cluster.Api, "POST", "/topics/released?header=expected-version:v2", "kept")).Head.Status);
+        await Eventually.TrueAsync(
+            async () => (await SendAsync(cluster.Api, "POST", "/topics/released?header=expected-version:v2", "kept")).Head.Status == OK);
 
         Assert.Equal(["kept"], await cluster.ValuesAsync("released"));
     }

@@ -76,10 +76,9 @@ internal static class TopicDefinitions
             Turn the index off with `actorbroker topics alter TOPIC --config key.index=false`, and on again as the finding says, which
             detects the partitioner. If none fits, copy the topic with one producer.
             """),
-        new("unchecked-records", Warning, "keys.md#unchecked-conditions",
+        new("unchecked-records", Warning, "schema-validation.md#dead-letters",
             """
-            A topic has stored records without a check that clients may rely on: a condition without a key index, or dead letters without
-            schema validation. No record is lost.
+            A topic has stored dead letters without the schema validation that its consumers may rely on. No record is lost.
             """,
             """
             `actorbroker alarms list` names the topic and the setting to change. Change it, check the records that were written meanwhile,

@@ -23,10 +23,13 @@ internal static class Assignments
             settings = settings with { LeaderEpochMin = topic.LeaderEpochMin };
         }
 
-        if (KeySettings.IsConfiguredIn(topic.Configs))
+        if (settings.Keys.IsIndexed)
         {
-            var partitions = settings.Keys.IsIndexed ? topic.Partitions.Length : 1;
-            settings = settings with { Keys = settings.Keys with { IsConfigured = true, Partitions = partitions } };
+            settings = settings with { Keys = settings.Keys with { Partitions = topic.Partitions.Length } };
+        }
+        else if (KeySettings.IsDeclinedIn(topic.Configs))
+        {
+            settings = settings with { Keys = settings.Keys with { IsDeclined = true } };
         }
 
         return !topic.IsInternal ? settings : settings with

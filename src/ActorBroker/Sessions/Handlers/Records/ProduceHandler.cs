@@ -309,7 +309,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return new(ErrorCode.KafkaStorageError, $"{partition} is offline after a storage error");
             }
 
-            var admission = new ProduceAdmission(Request.Node, Request.Authentication.Permissions, Request.Header.ClientId)
+            var admission = new ProduceAdmission(Request.Node, Request.Authentication.Permissions)
             {
                 TransactionalId = body.TransactionalId,
                 BytesAvailable = Request.BytesAvailable,
