@@ -160,7 +160,8 @@ public sealed class HostedBrokerTests
     private static IHost Application(
         Action<AkkaConfigurationBuilder> configure, Action<IServiceCollection>? add = null, string? contentRoot = null)
     {
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true, ContentRootPath = contentRoot });
+        var builder = new HostApplicationBuilder(
+            new HostApplicationBuilderSettings { DisableDefaults = true, ContentRootPath = contentRoot });
         add?.Invoke(builder.Services);
         builder.Services.AddAkka("shop", (akka, _) => configure(akka)).AddActorBrokerClient().AddHealthChecks();
         return builder.Build();
