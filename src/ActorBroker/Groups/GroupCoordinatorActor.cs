@@ -226,9 +226,14 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
                 : CheckMetadata(offset.Offset))
             .ToImmutableArray();
         var accepted = command.Offsets.Where((_, i) => outcomes[i] == GroupError.None)
-            .Select(offset => (
-                offset.Partition,
-                Offset: offset.Offset with { TopicId = image.Topic(offset.Partition.Topic)!.Id, MetadataVersion = image.Version }))
+            .Select(offset => (offset.Partition, Offset: offset.Offset with
+            {
+                TopicId = image.Topic(offset.Partition.Topic)!.Id,
+                MetadataVersion = image.Version,
+
+                // Without the offsets of its transactions, a group would write its exactly-once output again.
+                ExpiresAt = command.Transaction is null ? offset.Offset.ExpiresAt : long.MaxValue,
+            }))
             .ToArray();
         var client = Sender;
         if (accepted.Length == 0)

@@ -151,7 +151,7 @@ internal sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<
 /// <summary>A group's committed offset for one partition.</summary>
 /// <param name="Epoch">The leader epoch of the last consumed record, or <see cref="LeaderEpoch.None"/>.</param>
 /// <param name="CommittedAt">Milliseconds since 1970, UTC.</param>
-/// <param name="ExpiresAt">The expiry time that the client requested, in the same unit; −1 for the broker's retention.</param>
+/// <param name="ExpiresAt">The expiry time, in the same unit; −1 for the broker's retention.</param>
 /// <param name="TopicId">Set by the coordinator, so that the offset does not apply to a recreated topic.</param>
 internal sealed record CommittedOffset(
     Offset Offset, LeaderEpoch Epoch, string Metadata, long CommittedAt, long ExpiresAt = -1, Guid TopicId = default)

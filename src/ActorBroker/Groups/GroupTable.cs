@@ -144,7 +144,7 @@ internal sealed class GroupTable(GroupSettings settings)
             var offsets = OffsetsOf(id);
             var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
                 .Where(offset => keptTopics?.Contains(offset.Value.TopicId) != true)
-                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now, retention))
+                .Select(offset => offset.Key).Union(IsTopology(id, image) ? [] : ExpiredOf(id, group, offsets, now, retention))
                 .Where(key => !new HiddenOffsets(offsets, image).IsKept(key, offsets[key])).ToImmutableArray();
             var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false }
                 && Consumers.FindAlive(id) is null;
@@ -154,6 +154,10 @@ internal sealed class GroupTable(GroupSettings settings)
             }
         }
     }
+
+    /// <summary>A stream topology's state is valid only with its offsets, so they last until its topics are deleted.</summary>
+    private static bool IsTopology(string group, ClusterImage image) =>
+        image.Topic(group + InternalNames.TopologySuffix) is not null && image.Topic(group + InternalNames.MembersSuffix) is not null;
 
     /// <summary>KIP-211: offsets of subscribed topics never expire. Retention counts from when the group became empty, or from the commit
     /// for standalone consumers and unsubscribed topics.</summary>

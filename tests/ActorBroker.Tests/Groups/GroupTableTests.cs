@@ -29,6 +29,15 @@ public sealed class GroupTableTests
     }
 
     [Fact]
+    public void Offsets_of_a_topology_last_as_long_as_its_topics()
+    {
+        Set("shop", 0, committedAt: 10);
+
+        Assert.Empty(_store.Expired(Image.With(Topic("shop-topology")).With(Topic("shop-members")), 410 * Day));
+        Assert.Equal([("shop", 1, true)], Expired(day: 410));
+    }
+
+    [Fact]
     public void A_later_commit_outlasts_the_transaction_of_an_earlier_one()
     {
         var partition = new TopicPartition("t", 0);
