@@ -5,7 +5,7 @@ namespace ActorBroker.Streams;
 /// <summary>How one process runs a <see cref="Topology"/>.</summary>
 public sealed record StreamOptions
 {
-    /// <summary>Time between commits. With <see cref="Topology.ExactlyOnce"/>, results become visible at the commit.</summary>
+    /// <summary>Time between commits. With exactly-once, results become visible at the commit.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A unique, stable name of this instance. A newer instance with the same name ends this one with

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.Tasks;
-using Akka.Event;
 
 namespace ActorBroker.Streams;
 
@@ -40,8 +39,8 @@ public sealed class StreamStores
         (_host, _port, _advertised, _timeout) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
     }
 
-    /// <summary>The user and password that HTTP clients must send (Basic authentication), the same on all instances. Default: none,
-    /// and any client that reaches the port can read the tables.</summary>
+    /// <summary>The user and password that HTTP clients must send (Basic authentication), the same on all instances. It is
+    /// required to listen beyond the loopback address.</summary>
     /// <exception cref="ArgumentException">The password is empty, or the user name has a colon.</exception>
     public NetworkCredential? Credential
     {
@@ -91,10 +90,10 @@ public sealed class StreamStores
 
     /// <summary>Serves queries and tracks the other members, until the result is disposed.</summary>
     /// <param name="topics">The stores' topics.</param>
-    /// <exception cref="InvalidOperationException">Another run uses this object, or the port cannot be bound.</exception>
+    /// <exception cref="InvalidOperationException">Another run uses this object, the port cannot be bound, or it needs a
+    /// credential.</exception>
     internal async Task<IAsyncDisposable> OpenAsync(
-        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock,
-        ILoggingAdapter log)
+        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock)
     {
         if (_run is not null)
         {
@@ -104,12 +103,6 @@ public sealed class StreamStores
 
         var endpoint = await StoreEndpoint.OpenAsync(this, topology, _host, _port > 0 ? _port : FirstPort, triesMax: _port > 0 ? 1 : 1000)
             .ConfigureAwait(false);
-        if (Credential is null && !endpoint.IsLoopback)
-        {
-            log.Warning(
-                "Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
-        }
-
         var router = new StoreRouter(
             this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client, clock), _timeout, clock);
         _run = new Run(topology, topics, router.Address, router.QueryAsync);

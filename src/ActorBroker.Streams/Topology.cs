@@ -24,6 +24,8 @@ public sealed partial class Topology
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);
     private readonly StringBuilder _text = new();
+    private bool? _isExactlyOnce;
+    private bool _assumesCoPartitioned;
 
     /// <param name="name">Names the application and its consumer group, and prefixes its internal topics. Up to 100 letters, digits, '.',
     /// '_' and '-'.</param>
@@ -40,9 +42,12 @@ public sealed partial class Topology
 
     public string Name { get; }
 
-    internal List<SourceNode> Sources { get; } = [];
+    internal List<SourceNode> Sources { get; private set; } = [];
 
-    internal List<StoreNode> Stores { get; } = [];
+    internal List<StoreNode> Stores { get; private set; } = [];
+
+    /// <summary>The stores that exist only where records are moved; see <see cref="ForPartitions"/>.</summary>
+    internal List<StoreNode> StoresForMoves { get; } = [];
 
     internal List<TableJoinNode> TableJoins { get; } = [];
 
@@ -76,12 +81,15 @@ public sealed partial class Topology
 
     internal KeyPartitioner Partitioner { get; } = new();
 
-    internal bool IsExactlyOnce { get; private set; }
+    internal bool IsExactlyOnce => _isExactlyOnce ?? Stores.Count > 0;
 
     internal string? DeadLetterTopic { get; private set; }
 
-    /// <inheritdoc cref="IdleAfter"/>
-    internal long IdleAfterMs { get; private set; }
+    /// <summary>See <see cref="IdleAfter"/>; null if it was not called.</summary>
+    internal long? IdleAfterMs { get; private set; }
+
+    /// <summary>Whether only events advance event time. A task then waits for a stalled input for as long as it takes.</summary>
+    internal bool IsTimedByEvents => IdleAfterMs is null or long.MaxValue;
 
     /// <summary>Registers a type's serde for operators added afterwards. The default is the client's serializer, or JSON.</summary>
     public Topology Use<T>(Serde<T> serde)
@@ -110,17 +118,33 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>Commits output, state and offsets in one transaction. All instances must use it, and consumers need
-    /// <see cref="IsolationLevel.ReadCommitted"/>. External side effects can repeat.</summary>
+    /// <summary>Commits output, state and offsets in one transaction. This is the default for a topology with state. External side
+    /// effects can repeat.</summary>
     public Topology ExactlyOnce()
     {
-        IsExactlyOnce = true;
+        _isExactlyOnce = true;
         return this;
     }
 
-    /// <summary>Sets how long a partition must be idle before the wall clock advances its event time. The default is zero; raise it for
-    /// backfills.</summary>
-    /// <param name="quiet">Zero or more. With <see cref="Timeout.InfiniteTimeSpan"/>, the last windows stay open indefinitely.</param>
+    /// <summary>Uses no transactions, so results are visible before the commit. After a failure, they can repeat, and state can count an
+    /// event twice. This is the default for a topology without state.</summary>
+    public Topology AtLeastOnce()
+    {
+        _isExactlyOnce = false;
+        return this;
+    }
+
+    /// <summary>Processes each record in the partition where it is, instead of moving it to its key's partition. Results are wrong unless
+    /// each key has one partition number in all inputs, and queries for a key need murmur2.</summary>
+    public Topology AssumeCoPartitioned()
+    {
+        _assumesCoPartitioned = true;
+        return this;
+    }
+
+    /// <summary>Lets the wall clock advance the event time of a partition that has been idle for this long, so that its last windows
+    /// close. Events that a paused producer sends afterwards can then be late. By default, only events advance event time.</summary>
+    /// <param name="quiet">Zero or more, or <see cref="Timeout.InfiniteTimeSpan"/> for never.</param>
     public Topology IdleAfter(TimeSpan quiet)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(quiet, Timeout.InfiniteTimeSpan);
@@ -128,13 +152,13 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>Reads a topic as a stream. The topic must be partitioned by key.</summary>
+    /// <summary>Reads a topic as a stream.</summary>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(string topic) => Stream<TKey, TValue>([topic]);
 
     /// <inheritdoc cref="Stream{TKey, TValue}(string)"/>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(string topic, TopicOptions<TKey, TValue> options) => Stream([topic], options);
 
-    /// <summary>Reads several topics as one stream. Before a stateful operator, they must be co-partitioned, or go through
+    /// <summary>Reads several topics as one stream. Before a stateful operator, they need the same number of partitions, or
     /// <c>KeyBy</c>.</summary>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(IEnumerable<string> topics, TopicOptions<TKey, TValue>? options = null)
     {
@@ -204,8 +228,9 @@ public sealed partial class Topology
     /// <param name="system">The actor system whose client is configured with the brokers' addresses.</param>
     /// <param name="ct">Stops the instance after committing its work.</param>
     /// <exception cref="StreamException">A record failed and dead letters are off, or an operator timed out.</exception>
-    /// <exception cref="BrokerException">A topic is missing, or a broker returned a non-retriable error.</exception>
-    /// <exception cref="InvalidOperationException">Topics that are joined have different numbers of partitions.</exception>
+    /// <exception cref="BrokerException">A topic is missing, input has expired unread, or a broker returned a non-retriable
+    /// error.</exception>
+    /// <exception cref="InvalidOperationException">The topics or the existing state do not fit the topology.</exception>
     public Task RunAsync(ActorSystem system, StreamOptions? options = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -221,6 +246,31 @@ public sealed partial class Topology
     internal IEnumerable<string> Written =>
         Sinks.Concat(InternalSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
         .Concat(Stores.Select(store => store.Topic));
+
+    /// <summary>The topology that runs on inputs with these partition counts. Each input of a subtopology with state gains a topic
+    /// through which misplaced records reach their key's task, unless it has only one partition.</summary>
+    internal Topology ForPartitions(Func<string, int> countOf)
+    {
+        var inputs = Sources.FindAll(source => !_assumesCoPartitioned && source.WrittenBy is null && countOf(source.Topic) > 1
+            && Stores.Exists(store => store.Subtopology.Merged == source.Subtopology.Merged));
+        if (inputs.Count == 0)
+        {
+            return this;
+        }
+
+        inputs.ForEach(input => input.Subtopology.RequireCoPartitioning($"table {input.Topic}"));
+        var copy = (Topology)MemberwiseClone();
+        copy.Sources = [.. Sources, .. inputs.Select(input =>
+            new SourceNode($"{Name}-{ShortName(input.Topic)}-moved-repartition", input.Subtopology, input.Open, input.Subtopology)
+            {
+                MovedFrom = (input.Topic, countOf(input.Topic)),
+            })];
+        copy.Stores = [.. Stores, .. StoresForMoves.Where(store => copy.HasMoves(store.Subtopology))];
+        return copy;
+    }
+
+    internal bool HasMoves(Subtopology subtopology) =>
+        Sources.Exists(source => source.MovedFrom is not null && source.Subtopology.Merged == subtopology.Merged);
 
     internal void AddSource<TKey, TValue>(
         EventStream<TKey, TValue> stream, string topic, Subtopology? writtenBy, Serde<TKey> key, Serde<TValue> value,

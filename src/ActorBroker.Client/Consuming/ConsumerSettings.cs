@@ -62,6 +62,9 @@ internal sealed record ConsumerSettings(
     /// Returns the offset to read from.</summary>
     public Func<AssignedPartition, Offset>? OnCommitFound { get; init; }
 
+    /// <summary>Where a partition without a committed offset begins, if not by <see cref="ResetOf"/>.</summary>
+    public OffsetReset? FirstReset { get; init; }
+
     public bool HasGroup => GroupId.Length > 0;
 
     /// <summary>Whether offsets are committed automatically.</summary>

@@ -36,7 +36,7 @@ internal sealed class StartOffsetResolver(ClusterAccess cluster, BrokerAdmin adm
             {
                 found.Add(new FoundStart(partition, commit.Offset, commit.Offset, null) { Metadata = commit.Metadata });
             }
-            else if (settings.ResetOf(partition) == OffsetReset.Error)
+            else if ((settings.FirstReset ?? settings.ResetOf(partition)) == OffsetReset.Error)
             {
                 found.Add(new FoundStart(partition, Offset.None, Offset.None, NoCommittedOffset(partition)));
             }
@@ -44,7 +44,7 @@ internal sealed class StartOffsetResolver(ClusterAccess cluster, BrokerAdmin adm
             {
                 // "Latest" skips what was written before the consumer began, and a new partition has no such records.
                 var isNew = topics.IsNew(partition, view.IdOf(partition.Topic));
-                open.Add((partition, isNew ? Start.Earliest : AfterReset(settings.ResetOf(partition))));
+                open.Add((partition, isNew ? Start.Earliest : AfterReset(settings.FirstReset ?? settings.ResetOf(partition))));
             }
         }
 

@@ -144,6 +144,7 @@ internal sealed class TransactionRequests(AdminRequestClient brokers, ClusterAcc
             {
                 PartitionIndex = each.Partition.Partition,
                 CommittedOffset = each.Offset.Value,
+                CommittedMetadata = each.Metadata,
             },
             (topic, parts) =>
                 new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic { Name = topic, ReadTopicId = ids[topic], Partitions = parts });

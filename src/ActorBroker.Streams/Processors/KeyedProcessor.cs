@@ -19,6 +19,9 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
 
     /// <summary>The timers of each domain. May have stale entries for timers that were cancelled or undone.</summary>
     private readonly PriorityQueue<byte[], byte[]>[] _due = [new(ByteOrder.Instance), new(ByteOrder.Instance)];
+
+    /// <summary>The event times of each key's timers, if <see cref="FiresByKey"/>. May be stale in the same way.</summary>
+    private readonly Dictionary<byte[], SortedSet<long>> _byKey = new(ByteOrder.Instance);
     private (TimeDomain Domain, long AtMs)? _firing;
 
     public KeyedProcessor(OperatorClock clock, ProcessorNode<TKey, TState, TOut> node, Step<TKey, TOut> next)
@@ -32,6 +35,10 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
             StoredTime.Register(_scope, _timers, Load);
         }
     }
+
+    /// <summary>Whether an event fires the earlier timers of its key. Stream time cannot, because it waits for the tasks that may move
+    /// records here.</summary>
+    public bool FiresByKey { get; init; }
 
     public long WallNowMs => _scope.WallNowMs;
 
@@ -59,6 +66,21 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
         }
     }
 
+    /// <summary>Call it before an event. A timer that fails here fails that event, and stays set.</summary>
+    public void FireBefore(byte[] key, long timeMs)
+    {
+        while (_byKey.Count > 0 && _byKey.TryGetValue(key, out var times) && times.Min is var atMs && atMs <= timeMs)
+        {
+            var timer = TimerKey(key, atMs, TimeDomain.EventTime);
+            Forget(timer);
+            if (_timers!.Get(timer) is not null)
+            {
+                _timers.Put(timer, null);
+                CallTimer(key, TimeDomain.EventTime, atMs, atMs);
+            }
+        }
+    }
+
     public void Emit(in Event<TKey, TOut> result)
     {
         _next(result);
@@ -81,7 +103,7 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
         if (_timers.Get(timer) is null)
         {
             _timers.Put(timer, []);
-            _due[timer[0]].Enqueue(timer, timer);
+            Remember(timer);
             _scope.HasOverdueTimer |= domain == TimeDomain.EventTime && atMs <= _clock.TimeMs;
         }
     }
@@ -100,7 +122,7 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
         var due = _due[(int)domain];
         while (due.TryPeek(out var timer, out _) && WindowBytes.ReadTime(timer.AsSpan(1)) is var atMs && atMs <= nowMs)
         {
-            due.Dequeue();
+            Forget(due.Dequeue());
             if (_timers!.Get(timer) is null)
             {
                 continue;
@@ -108,26 +130,52 @@ internal sealed class KeyedProcessor<TKey, TState, TOut>
 
             _timers.Put(timer, null);
             var (key, timeMs) = (timer[TimerPrefixBytes..], domain == TimeDomain.EventTime ? atMs : Math.Max(0, _scope.NewestMs));
-            (_scope.Operator, _firing) = (_states.Name, (domain, atMs));
-            try
-            {
-                _scope.AttemptResult(_states.Name, key, _states.Get(key), timeMs, () => Call(
-                    key, new Event<TKey, TOut>(_node.Key.Read(key), default!, timeMs), _node.OnTimer!,
-                    new StreamTimer(DateTimeOffset.FromUnixTimeMilliseconds(atMs), domain)));
-            }
-            finally
-            {
-                _firing = null;
-            }
+            _scope.Operator = _states.Name;
+            _scope.AttemptResult(_states.Name, key, _states.Get(key), timeMs, () => CallTimer(key, domain, atMs, timeMs));
+        }
+    }
+
+    private void CallTimer(byte[] key, TimeDomain domain, long atMs, long timeMs)
+    {
+        _firing = (domain, atMs);
+        try
+        {
+            Call(
+                key, new Event<TKey, TOut>(_node.Key.Read(key), default!, timeMs), _node.OnTimer!,
+                new StreamTimer(DateTimeOffset.FromUnixTimeMilliseconds(atMs), domain));
+        }
+        finally
+        {
+            _firing = null;
+        }
+    }
+
+    private void Remember(byte[] timer)
+    {
+        _due[timer[0]].Enqueue(timer, timer);
+        if (FiresByKey && timer[0] == (byte)TimeDomain.EventTime)
+        {
+            var key = timer[TimerPrefixBytes..];
+            (_byKey.GetValueOrDefault(key) ?? (_byKey[key] = [])).Add(WindowBytes.ReadTime(timer.AsSpan(1)));
+        }
+    }
+
+    private void Forget(byte[] timer)
+    {
+        if (FiresByKey && timer[0] == (byte)TimeDomain.EventTime && timer[TimerPrefixBytes..] is var key
+            && _byKey.TryGetValue(key, out var times) && times.Remove(WindowBytes.ReadTime(timer.AsSpan(1))) && times.Count == 0)
+        {
+            _byKey.Remove(key);
         }
     }
 
     private void Load()
     {
+        _byKey.Clear();
         Array.ForEach(_due, due => due.Clear());
         foreach (var (timer, _) in _timers!.All)
         {
-            _due[timer[0]].Enqueue(timer, timer);
+            Remember(timer);
         }
 
         _scope.HasOverdueTimer = true;

@@ -36,7 +36,7 @@ internal sealed class EdgeCounts(Topology topology)
         // A join or merge combines several subtopologies into one (Merged), and only the combined subtopology is reported.
         return [.. topology.Sources.Select(source => source.Subtopology.Merged).Distinct().Select(subtopology => new SubtopologyReport(
             [.. topology.Operators.Where(each => each.Part.Merged == subtopology).Select(each => each.Operator)],
-            [.. topology.Sources.Where(source => source.Subtopology.Merged == subtopology)
+            [.. topology.Sources.Where(source => source.Subtopology.Merged == subtopology && source.MovedFrom is null)
                 .Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
             [.. WrittenBy(subtopology).Select(topic => Edge(topic, CountOf(_written, (subtopology, topic))))]))];
 
@@ -52,7 +52,7 @@ internal sealed class EdgeCounts(Topology topology)
         where TKey : notnull => counts.TryGetValue(key, out var count) ? count : counts[key] = new StrongBox<long>();
 
     private IEnumerable<string> WrittenBy(Subtopology subtopology) =>
-        topology.Sources.Where(source => source.WrittenBy?.Merged == subtopology).Select(source => source.Topic)
+        topology.Sources.Where(source => source.WrittenBy?.Merged == subtopology && source.MovedFrom is null).Select(source => source.Topic)
         .Concat(topology.Outlets.Where(each => each.Part.Merged == subtopology).Select(each => each.Topic))
         .Append(topology.DeadLetterTopic).OfType<string>().Distinct();
 }

@@ -33,6 +33,13 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         (_stores, _topology, Address) = (stores, topology, string.Create(CultureInfo.InvariantCulture, $"{host}:{local.Port}"));
         IsLoopback = IPAddress.IsLoopback(local.Address);
+        if (stores.Credential is null && !IsLoopback)
+        {
+            throw new InvalidOperationException(
+                $"Topology {topology.Name} would serve its tables to anyone who reaches {Address}: set the same "
+                    + $"{nameof(StreamStores)}.{nameof(StreamStores.Credential)} on all instances, or listen on 127.0.0.1.");
+        }
+
         _web = HttpServer.Create(server =>
         {
             server.Limits.MaxRequestLineSize = RequestLineBytesMax;
@@ -45,10 +52,10 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     /// <summary>The host:port that it listens on.</summary>
     public string Address { get; }
 
-    public bool IsLoopback { get; }
+    private bool IsLoopback { get; }
 
     /// <param name="triesMax">The number of consecutive ports to try.</param>
-    /// <exception cref="InvalidOperationException">None of the ports can be bound.</exception>
+    /// <exception cref="InvalidOperationException">None of the ports can be bound, or the host needs a credential.</exception>
     public static async Task<StoreEndpoint> OpenAsync(StreamStores stores, Topology topology, string host, int port, int triesMax)
     {
         for (var tried = 1; ; tried++, port++)

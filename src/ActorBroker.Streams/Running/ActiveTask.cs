@@ -9,18 +9,20 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class ActiveTask : IDisposable
 {
-    /// <summary>The longest wait for possibly older events in another partition, which may be failing over or blocked by a long
-    /// transaction.</summary>
+    /// <summary>With <see cref="Topology.IdleAfter"/>, the longest wait for possibly older events in another partition, which may be
+    /// failing over or blocked by a long transaction.</summary>
     private const long WaitMaxMs = 10_000;
 
     private readonly CancellationTokenSource _ended = new();
+    private readonly int _merged;
     private long _waitsSinceMs;
 
-    public ActiveTask(StreamTask task, IEnumerable<TopicPartition> partitions)
+    public ActiveTask(Topology topology, StreamTask task, IEnumerable<TopicPartition> partitions)
     {
         (Task, Ended) = (task, _ended.Token);
-        Inboxes = [.. partitions.Select(partition => new Inbox(partition, task.LeadOf(partition.Topic)))];
-        Barrier = Array.Exists(Inboxes, inbox => inbox.LeadMs != Inboxes[0].LeadMs) ? new TableBarrier(Inboxes) : null;
+        Inboxes = [.. partitions.Select(partition => new Inbox(partition, task.LeadOf(partition.Topic), task.IsMoved(partition.Topic)))];
+        _merged = Inboxes.Count(inbox => !inbox.IsMoved);
+        Barrier = Array.Exists(Inboxes, inbox => inbox.LeadMs != Inboxes[0].LeadMs) ? new TableBarrier(topology, Inboxes) : null;
     }
 
     /// <summary>Null unless a stream joins a table.</summary>
@@ -35,6 +37,9 @@ internal sealed class ActiveTask : IDisposable
 
     /// <summary>Each store's changelog records sent since the last commit.</summary>
     public Dictionary<StoreNode, SentChanges> Changed { get; } = [];
+
+    /// <summary>Its time at the last commit.</summary>
+    public TaskTime CommittedTime { get; private set; }
 
     /// <summary>The restoration of its stores.</summary>
     public Task Loading { get; set; } = System.Threading.Tasks.Task.CompletedTask;
@@ -63,7 +68,8 @@ internal sealed class ActiveTask : IDisposable
         {
             if (inbox.Records.Count == 0)
             {
-                mayGetOlderEvent |= Inboxes.Length > 1 && !isAtEnd(inbox.Partition);
+                // Moved records come from several tasks, in no order of time, so the watermark waits for them instead.
+                mayGetOlderEvent |= _merged > 1 && !inbox.IsMoved && !isAtEnd(inbox.Partition);
             }
             else if (next is null || inbox.TurnMs < next.TurnMs)
             {
@@ -73,12 +79,17 @@ internal sealed class ActiveTask : IDisposable
 
         if (!mayGetOlderEvent) _waitsSinceMs = 0;
         else if (_waitsSinceMs == 0) _waitsSinceMs = nowMs;
-        if (next is null || (mayGetOlderEvent && nowMs - _waitsSinceMs < WaitMaxMs) || Barrier?.Allows(next, positionOf) == false)
+
+        // A moved event must not take the task's time past the records of its only input either.
+        mayGetOlderEvent |= next is { IsMoved: true } && _merged == 1 && Inboxes[0] is { Records.Count: 0 } own && !isAtEnd(own.Partition);
+        var waits = mayGetOlderEvent && (Task.IsTimedByEvents || _merged == 1 || nowMs - _waitsSinceMs < WaitMaxMs);
+        if (next is null || waits || Barrier?.Allows(next, positionOf) == false)
         {
             return null;
         }
 
         Task.HasLaterRows = Barrier is not null && HasRowsAheadOf(next);
+        Task.AreRowsMovedIn = Barrier?.AreRowsMovedIn(positionOf) != false;
         return next;
     }
 
@@ -101,6 +112,7 @@ internal sealed class ActiveTask : IDisposable
     {
         Task.Commit(node => Changed.GetValueOrDefault(node)?.Next);
         Changed.Clear();
+        CommittedTime = Task.Time;
         foreach (var inbox in Inboxes)
         {
             (inbox.Committed, inbox.Next) = (inbox.Next ?? inbox.Committed, null);
@@ -142,12 +154,16 @@ internal sealed class ActiveTask : IDisposable
 
 /// <summary>The buffered records and the offsets of one partition.</summary>
 /// <param name="leadMs">See <see cref="StreamTask.LeadOf"/>.</param>
-internal sealed class Inbox(TopicPartition partition, long leadMs)
+internal sealed class Inbox(TopicPartition partition, long leadMs, bool isMoved)
 {
+    /// <inheritdoc cref="StreamTask.IsMoved"/>
+    public bool IsMoved => isMoved;
+
     public long LeadMs => leadMs;
 
-    /// <summary>The stream time at which the first record is processed.</summary>
-    public long TurnMs => Records.Peek().TimestampMs - leadMs;
+    /// <summary>The stream time at which the first record is processed. Moved rows do not wait, because older ones may be behind
+    /// them.</summary>
+    public long TurnMs => isMoved && leadMs > 0 ? long.MinValue : Records.Peek().TimestampMs - leadMs;
 
     /// <summary>The offset after the last record that was buffered.</summary>
     public Offset Received { get; set; } = Offset.Zero;

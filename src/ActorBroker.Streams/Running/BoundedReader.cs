@@ -23,8 +23,13 @@ internal static class BoundedReader
     /// <param name="partitions">Each must have an end offset.</param>
     /// <returns>The committed records.</returns>
     public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(
-        BrokerClient client, IEnumerable<TopicPartitionStart> partitions, [EnumeratorCancellation] CancellationToken ct)
+        BrokerClient client, IReadOnlyCollection<TopicPartitionStart> partitions, [EnumeratorCancellation] CancellationToken ct)
     {
+        if (partitions.Count == 0)
+        {
+            yield break;
+        }
+
         await using var consumer = client.CreateConsumer(
             new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted, IsTraced = false });
         consumer.Assign(partitions);

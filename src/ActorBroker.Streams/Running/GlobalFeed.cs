@@ -46,7 +46,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
             partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
         var present = partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset });
         var orders = topics.Where(topic => topic.Partitions.Length > 1).ToDictionary(topic => topic.Name, _ => new CrossPartitionOrder());
-        await foreach (var record in BoundedReader.ReadAsync(client, present, ct).ConfigureAwait(false))
+        await foreach (var record in BoundedReader.ReadAsync(client, [.. present], ct).ConfigureAwait(false))
         {
             if (!orders.TryGetValue(record.Topic, out var order) || order.TryAdvance(InputRecords.Of(record)))
             {

@@ -17,7 +17,7 @@ internal sealed class RepartitionPurger(Topology topology, BrokerClient client, 
     private Task _sweeping = Task.CompletedTask;
 
     /// <param name="offsets">The offsets that were just committed.</param>
-    public void Committed(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
+    public void Committed(IEnumerable<KeyValuePair<TopicPartition, CommittedOffset>> offsets)
     {
         if (_topics.Count == 0)
         {
@@ -26,7 +26,7 @@ internal sealed class RepartitionPurger(Topology topology, BrokerClient client, 
 
         foreach (var (partition, next) in offsets.Where(offset => _topics.Contains(offset.Key.Topic)))
         {
-            _committedOffsets[partition] = next;
+            _committedOffsets[partition] = next.Offset;
         }
 
         if (_committedOffsets.Count > 0 && _sweeping.IsCompleted && options.Clock.GetElapsedTime(_sweptAt) >= options.SweepInterval)

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Streams.Tasks;
-using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
@@ -11,11 +10,31 @@ internal static class StoreFormats
 {
     private const string Key = "stores";
 
-    /// <param name="topics">The stores' topics. A store whose topic was recreated has no old state to check.</param>
+    /// <summary>Call it before the internal topics are created.</summary>
+    /// <exception cref="InvalidOperationException">The changelog of an existing store was deleted.</exception>
+    public static async Task RequireChangelogsAsync(Topology topology, BrokerClient client, CancellationToken ct)
+    {
+        if (topology.Stores.Count == 0 || await client.Admin.FindTopicAsync(topology.MetadataTopic, ct).ConfigureAwait(false) is null)
+        {
+            return;
+        }
+
+        var before = await ReadAsync(client, topology.MetadataTopic, ct).ConfigureAwait(false);
+        foreach (var store in topology.Stores.Where(store => before.ContainsKey(store.Name)))
+        {
+            if (await client.Admin.FindTopicAsync(store.Topic, ct).ConfigureAwait(false) is null)
+            {
+                throw new InvalidOperationException(
+                    $"Store '{store.Name}' of topology {topology.Name} has lost its state, because its topic '{store.Topic}' was deleted. "
+                        + $"Restore that topic from the trash or a backup. {TopicPlan.StartOver(topology)}");
+            }
+        }
+    }
+
+    /// <param name="topics">The stores' topics.</param>
     /// <exception cref="InvalidOperationException">A store's format has changed.</exception>
     public static async Task CheckAsync(
-        Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, ILoggingAdapter log,
-        CancellationToken ct)
+        Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, CancellationToken ct)
     {
         var current = topology.Stores.Where(store => store.SourceTopic is null)
             .ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin));
@@ -25,27 +44,16 @@ internal static class StoreFormats
         }
 
         var before = await ReadAsync(client, topology.MetadataTopic, ct).ConfigureAwait(false);
-        List<string> refusals = [];
-        foreach (var (name, form) in current.Where(store => before.ContainsKey(store.Key)))
+        string[] refusals =
+        [
+            .. from store in current
+               let change = before.TryGetValue(store.Key, out var old) ? store.Value.FindChange(old) : null
+               where change is not null
+               select $"Store '{store.Key}' of topology {topology.Name} {change}.",
+        ];
+        if (refusals.Length > 0)
         {
-            var changelog = topology.ChangelogOf(name);
-            if (before[name].TopicId != form.TopicId)
-            {
-                log.Warning(
-                    "Store '{0}' of topology {1} starts empty at its group's committed offsets: its topic '{2}' was deleted", name,
-                    topology.Name, changelog);
-            }
-            else if (form.FindChange(before[name]) is { } change)
-            {
-                refusals.Add(
-                    $"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' to "
-                        + "start over.");
-            }
-        }
-
-        if (refusals.Count > 0)
-        {
-            throw new InvalidOperationException(string.Join(' ', refusals));
+            throw new InvalidOperationException($"{string.Join(' ', refusals)} {TopicPlan.StartOver(topology)}");
         }
 
         if (current.Any(

@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.Tasks;
 
@@ -73,11 +72,13 @@ internal sealed class StreamProducer : IAsyncDisposable
     /// <exception cref="BrokerException">The commit failed; call <see cref="AbortAsync"/>. Without exactly-once, some records may have been
     /// written.</exception>
     public async Task CommitAsync(
-        Consumer<byte[], byte[]> consumer, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct)
+        Consumer<byte[], byte[]> consumer, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, CancellationToken ct)
     {
         if (_transaction is { } transaction)
         {
-            await transaction.SendOffsetsAsync(consumer, offsets, ct).ConfigureAwait(false);
+            var progress = consumer.Progress(offsets.Select(each => KeyValuePair.Create(each.Key, each.Value.Offset)));
+            var positions = progress.Positions.Select(each => each with { Metadata = offsets[each.Partition].Metadata });
+            await transaction.SendOffsetsAsync(progress with { Positions = [.. positions] }, ct).ConfigureAwait(false);
             while (!await IsCommittedAsync(transaction, ct).ConfigureAwait(false))
             {
                 // The outcome is unknown. Processing cannot continue without it, so retry.
@@ -90,7 +91,7 @@ internal sealed class StreamProducer : IAsyncDisposable
             await _round.DoneAsync().ConfigureAwait(false);
             if (offsets.Count > 0)
             {
-                await consumer.CommitAsync(offsets, CancellationToken.None).ConfigureAwait(false);
+                await consumer.CommitAsync(offsets).ConfigureAwait(false);
             }
         }
 

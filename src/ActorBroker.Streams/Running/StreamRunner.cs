@@ -19,14 +19,19 @@ internal static class StreamRunner
             : new BusLogging(system.EventStream, $"streams-{topology.Name}", typeof(StreamRunner), system.Settings.LogFormatter);
         try
         {
-            var topics = await TopicPlan.ApplyAsync(topology, client.Admin, ct).ConfigureAwait(false);
-            await TopicPlan.CheckGlobalsAsync(topology, client.Admin, log, ct).ConfigureAwait(false);
-            await StoreFormats.CheckAsync(topology, client, topics, log, ct).ConfigureAwait(false);
-            await TopicList.RecordAsync(topology, client, ct).ConfigureAwait(false);
+            var plan = await TopicPlan.ForAsync(topology, client.Admin, ct).ConfigureAwait(false);
+            topology = plan.Topology;
+            await StoreFormats.RequireChangelogsAsync(topology, client, ct).ConfigureAwait(false);
+            var topics = await plan.ApplyAsync(client.Admin, ct).ConfigureAwait(false);
+            await TopicRetention.EnsureAsync(topology, client.Admin, ct).ConfigureAwait(false);
+            await StoreFormats.CheckAsync(topology, client, topics, ct).ConfigureAwait(false);
+            var listed = await TopicList.ReadAsync(topology, client, ct).ConfigureAwait(false);
+            await new StateCheck(topology, client, topics, options).RunAsync(listed ?? [], ct).ConfigureAwait(false);
+            await TopicList.RecordAsync(topology, client, listed, ct).ConfigureAwait(false);
 
             await using var stores = options.Stores is null
                 ? null
-                : await options.Stores.OpenAsync(topology, topics, client, options.Clock, log).ConfigureAwait(false);
+                : await options.Stores.OpenAsync(topology, topics, client, options.Clock).ConfigureAwait(false);
             await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct))
                 .ConfigureAwait(false);
 
@@ -54,6 +59,13 @@ internal static class StreamRunner
             catch (BrokerException error) when (error.IsRetriable || error is ProducerFencedException)
             {
                 log.Warning("{0} restarts from its last commit: {1}", name, error.Message);
+            }
+            catch (OffsetOutOfRangeException gone) when (gone is { Partition: { } partition, Offset: { } offset })
+            {
+                throw new OffsetOutOfRangeException(
+                    $"Topology {name} has read {partition} up to offset {offset}, and the records that follow are gone, so its results "
+                        + "would be incomplete. To continue without them, stop all instances and run `actorbroker groups reset-offsets "
+                        + $"{name} --topic {partition.Topic} --by 0 --execute`.", partition, offset);
             }
 
             if (clock.GetElapsedTime(startedAt) > Backoff.Max)

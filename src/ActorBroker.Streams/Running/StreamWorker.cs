@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Messages;
 using ActorBroker.Streams.Queries;
-using ActorBroker.Streams.Tasks;
 using Akka.Actor;
 using Akka.Event;
 
@@ -48,23 +48,25 @@ internal sealed class StreamWorker : IAsyncDisposable
         var member = options.InstanceId ?? options.NewId().ToString("N");
         _tables = new LocalTables(topics, options);
         _globals = new GlobalFeed(client, topology, options.Clock);
-        _tasks = new TaskTable(topology, _tables.Of, _globals.Store, KeyCheckOf, options.Clock, problem => log.Warning("{0}", problem));
+        _tasks = new TaskTable(topology, _tables.Of, _globals.Store, options.Clock, problem => log.Warning("{0}", problem));
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
         _fencer = topology.IsExactlyOnce ? new ZombieFencer(topology, client, member, options.Clock, log) : null;
         _producer = new StreamProducer(topology, member, client, options);
         _watchdog = new OperatorWatchdog(log, options, stopping);
         _reporter = new MemberReporter(topology, member, client, options, log);
-        _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
+        var reading = new ConsumerOptions<byte[], byte[]>
         {
             GroupId = topology.Name,
             CommitMode = CommitMode.Manual,
             IsolationLevel = IsolationLevel.ReadCommitted,
-            OffsetReset = OffsetReset.Earliest,
+            OffsetReset = OffsetReset.Error,
             Assignor = GroupAssignor.Range,
             IsTraced = false,
             OnAssigned = OnAssigned,
             OnRevoked = revoked => Task.WhenAny(_queue.RunAsync(() => OnRevokedAsync(revoked)), _finished.Task),
-        });
+        };
+        var settings = ConsumerSettings.Read(system.Settings.Config, client.Settings.ClientId, reading);
+        _consumer = new Consumer<byte[], byte[]>(client, settings with { FirstReset = OffsetReset.Earliest }, reading);
         _feed = new InboxFeed(_consumer, _tasks, _reporter);
         _committer = new TaskCommitter(topology, client, _tasks, _consumer, _feed, _producer, _reporter, _watchdog, options, log, stopping);
         _runner = new TaskRunner(topology, _tasks, _consumer, _feed, _committer, _watchdog, options.Clock);
@@ -212,8 +214,8 @@ internal sealed class StreamWorker : IAsyncDisposable
         _consumer.Pause(partitions);
         _ = _queue.RunAsync(() =>
         {
+            Array.ForEach([.. partitions], RequireStores);
             var added = _tasks.Add(partitions);
-            added.ForEach(RequireStores);
             var released = _standby?.ReleaseAsync(added.SelectMany(TablesOf)) ?? Task.CompletedTask;
             added.ForEach(each => each.Loading = _restorer.RestoreAsync(each, Task.WhenAll(_tasks.RemovedTasksStopped, released)));
             _ = _fencer?.FenceAsync(partitions, _ended.Token);
@@ -223,16 +225,15 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     /// <exception cref="InvalidOperationException">The partition was added after the internal topics were created, so it has no changelog
     /// partition.</exception>
-    private void RequireStores(ActiveTask activeTask)
+    private void RequireStores(TopicPartition partition)
     {
-        if (activeTask.Task.Stores.Keys.FirstOrDefault(
-            store => activeTask.Task.Partition >= _topics[store.Topic].Partitions.Length) is { } store)
+        var subtopology = _topology.Sources.Find(source => source.Topic == partition.Topic)!.Subtopology.Merged;
+        if (_topology.Stores.Find(store => store.Subtopology.Merged == subtopology) is { } store
+            && partition.Partition >= _topics[store.Topic].Partitions.Length)
         {
             throw new InvalidOperationException(
-                $"Topology {_topology.Name}: {string.Join(", ", activeTask.Partitions)} was added to a source topic, but the internal "
-                    + "topic "
-                    + $"'{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
-                + TopicPlan.RepartitionRemedy);
+                $"Topology {_topology.Name}: {partition} was added to a source topic, but the internal topic '{store.Topic}' has "
+                    + $"{_topics[store.Topic].Partitions.Length} partitions. {TopicPlan.StartOver(_topology)}");
         }
     }
 
@@ -268,12 +269,6 @@ internal sealed class StreamWorker : IAsyncDisposable
         _tables.Share(_standby is null ? [] : _topology.Stores);
         _standby?.Follow(_tables.Shared, Task.CompletedTask);
     }
-
-    /// <summary>Takes the partition count from a store's topic, which has as many partitions as its subtopology.</summary>
-    private KeyCheck KeyCheckOf(Subtopology subtopology) => new(
-        _topology, subtopology, _topology.Stores.Find(store => store.Subtopology.Merged == subtopology) is { } store
-            ? _topics[store.Topic].Partitions.Length
-            : 1, problem => _log.Warning("{0}", problem));
 
     private static IEnumerable<TopicPartition> TablesOf(ActiveTask activeTask) =>
         activeTask.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, activeTask.Task.Partition));

@@ -13,16 +13,31 @@ internal sealed class TableBarrier
 
     private readonly Inbox[] _tables;
     private readonly Inbox[] _events;
+    private readonly Inbox[] _moved;
+    private readonly string _group;
+
+    /// <summary>The tables' other partitions, which may have rows that belong here.</summary>
+    private readonly TopicPartition[] _others;
 
     /// <summary>The tables' end offsets, read after the events before <see cref="_cleared"/> were received.</summary>
-    private IReadOnlyDictionary<TopicPartition, FoundOffset>? _ends;
+    private Ends? _ends;
     private Offset[] _cleared;
-    private (Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> Ends, Offset[] Received)? _check;
+    private (Task<Ends> Ends, Offset[] Received)? _check;
 
-    public TableBarrier(Inbox[] inboxes)
+    public TableBarrier(Topology topology, Inbox[] inboxes)
     {
         var (least, most) = (inboxes.Min(inbox => inbox.LeadMs), inboxes.Max(inbox => inbox.LeadMs));
-        (_tables, _events) = (Array.FindAll(inboxes, inbox => inbox.LeadMs > least), Array.FindAll(inboxes, inbox => inbox.LeadMs < most));
+        _tables = Array.FindAll(inboxes, inbox => inbox.LeadMs > least && !inbox.IsMoved);
+        _moved = Array.FindAll(inboxes, inbox => inbox.LeadMs > least && inbox.IsMoved);
+        (_events, _group) = (Array.FindAll(inboxes, inbox => inbox.LeadMs < most), topology.Name);
+        _others =
+        [
+            .. from inbox in _moved
+               let input = topology.Sources.Find(source => source.Topic == inbox.Partition.Topic)!.MovedFrom!.Value
+               from number in Enumerable.Range(0, input.Partitions)
+               where number != inbox.Partition.Partition
+               select new TopicPartition(input.Topic, number),
+        ];
         _cleared = Array.ConvertAll(_events, _ => Offset.Zero);
     }
 
@@ -46,8 +61,7 @@ internal sealed class TableBarrier
 
         if (_check is null && _events.Where((inbox, i) => inbox.Received > _cleared[i]).Any())
         {
-            _check = (admin.OffsetsAsync(Array.ConvertAll(_tables, inbox => inbox.Partition), CommittedEnd, ct: ct),
-                Array.ConvertAll(_events, inbox => inbox.Received));
+            _check = (FindEndsAsync(admin, ct), Array.ConvertAll(_events, inbox => inbox.Received));
             return _check.Value.Ends;
         }
 
@@ -69,12 +83,50 @@ internal sealed class TableBarrier
 
         foreach (var table in _tables)
         {
-            if (table.LeadMs > next.LeadMs && table.Records.Count == 0 && !(positionOf(table.Partition) >= _ends![table.Partition].Offset))
+            if (table.LeadMs > next.LeadMs && table.Records.Count == 0 && !(positionOf(table.Partition) >= _ends!.Of(table)))
             {
                 return false;
             }
         }
 
         return true;
+    }
+
+    /// <inheritdoc cref="Tasks.TaskContext.AreRowsMovedIn"/>
+    public bool AreRowsMovedIn(Func<TopicPartition, Offset?> positionOf)
+    {
+        foreach (var inbox in _moved)
+        {
+            if (_ends?.Moved is not { } ends || inbox.Records.Count > 0 || !(positionOf(inbox.Partition) >= ends[inbox.Partition].Offset))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private async Task<Ends> FindEndsAsync(BrokerAdmin admin, CancellationToken ct)
+    {
+        var tables = await admin.OffsetsAsync([.. _tables.Select(inbox => inbox.Partition), .. _others], CommittedEnd, ct: ct)
+            .ConfigureAwait(false);
+        if (_others.Length == 0)
+        {
+            return new Ends(tables, null);
+        }
+
+        var read = await admin.GroupOffsetsAsync(_group, _others, ct: ct).ConfigureAwait(false);
+        return Array.Exists(_others, other => (read.GetValueOrDefault(other)?.Offset ?? Offset.Zero) < tables[other].Offset)
+            ? new Ends(tables, null)
+            : new Ends(
+                tables,
+                await admin.OffsetsAsync([.. _moved.Select(inbox => inbox.Partition)], OffsetSpec.Latest, ct: ct).ConfigureAwait(false));
+    }
+
+    /// <param name="Moved">The ends of the moved rows; null if other tasks had not yet read their tables to the end.</param>
+    private sealed record Ends(
+        IReadOnlyDictionary<TopicPartition, FoundOffset> Tables, IReadOnlyDictionary<TopicPartition, FoundOffset>? Moved)
+    {
+        public Offset Of(Inbox table) => Tables[table.Partition].Offset;
     }
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Streams.Running;
 /// kept no such changelog, and an operator may have moved the group's offsets or deleted the changelog.</summary>
 /// <param name="commit">Changes the task's stores on the worker's loop, and commits them as any other change, so that a former owner of
 /// the partition cannot overwrite newer rows.</param>
-internal sealed class TableSeeder(BrokerClient client, StreamTask task, Func<Action, Task> commit)
+internal sealed class TableSeeder(Topology topology, BrokerClient client, StreamTask task, Func<Action, Task> commit)
 {
     private const int BatchMax = 5_000;
 
@@ -39,9 +39,21 @@ internal sealed class TableSeeder(BrokerClient client, StreamTask task, Func<Act
         }
 
         var first = (await client.Admin.OffsetsAsync([source], OffsetSpec.Earliest, ct: ct).ConfigureAwait(false))[source].Offset;
+        if (first > (from ?? Offset.Zero) && await HasRetentionAsync(source.Topic, ct).ConfigureAwait(false))
+        {
+            throw Refusal(node, $"{source} no longer has those before offset {first}");
+        }
+
+        var partitions = topology.Sources.Find(each => each.MovedFrom?.Topic == source.Topic)?.MovedFrom?.Partitions;
         var missing = new TopicPartitionStart(source, from > first ? Start.At(from.Value) : Start.Earliest) { End = committed };
         await foreach (var records in BoundedReader.ReadAsync(client, [missing], ct).Chunk(BatchMax).ConfigureAwait(false))
         {
+            if (partitions is { } all && records.Any(
+                record => record.Key is { } key && topology.Partitioner.Choose(source.Topic, key, all) != source.Partition))
+            {
+                throw Refusal(node, $"some in {source} belong to other partitions");
+            }
+
             await commit(() =>
             {
                 foreach (var record in records.Select(each => task.WithEventTime(InputRecords.Of(each))))
@@ -56,6 +68,15 @@ internal sealed class TableSeeder(BrokerClient client, StreamTask task, Func<Act
 
         return count;
     }
+
+    /// <summary>Compaction may advance a log's start too, but it keeps every current row.</summary>
+    private async Task<bool> HasRetentionAsync(string topic, CancellationToken ct) =>
+        (await client.Admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false))
+        .All(config => config is not { Name: "cleanup.policy", Value: "compact" });
+
+    private InvalidOperationException Refusal(StoreNode table, string reason) => new(
+        $"The changelog of table '{table.Name}' of topology {topology.Name} lacks rows that its group has read, and {reason}. "
+            + TopicPlan.StartOver(topology));
 }
 
 internal static class InputRecords

@@ -25,6 +25,7 @@ internal sealed class TaskCommitter(
 
     private readonly FlowLimiter _flowLimiter = new(options.TransactionTimeout);
     private readonly RepartitionPurger _purger = new(topology, client, options, log);
+    private readonly bool _commitsTime = SenderLagMonitor.IsNeededBy(topology);
     private long _committedAt;
 
     /// <summary>Forces a commit, because a task has buffered many store changes, or many events for its Akka.Streams flows. Only a commit
@@ -189,12 +190,14 @@ internal sealed class TaskCommitter(
     }
 
     /// <returns>The offsets to commit.</returns>
-    private async Task<Dictionary<TopicPartition, Offset>> SendAllAsync(CancellationToken ct)
+    private async Task<Dictionary<TopicPartition, CommittedOffset>> SendAllAsync(CancellationToken ct)
     {
-        var offsets = new Dictionary<TopicPartition, Offset>();
+        var offsets = new Dictionary<TopicPartition, CommittedOffset>();
         foreach (var activeTask in tasks.ActiveTasks.Where(activeTask => activeTask.IsCommitting))
         {
             await SendAllAsync(activeTask, ct).ConfigureAwait(false);
+            var (time, before) = (activeTask.Task.Time, activeTask.CommittedTime);
+            var hasChanged = activeTask.Changed.Count > 0 || (topology.IsTimedByEvents && before.IsCatchingUp && time != before);
             foreach (var inbox in activeTask.Inboxes)
             {
                 // Also commit past transaction markers, so that the group's lag reaches zero.
@@ -205,9 +208,9 @@ internal sealed class TaskCommitter(
                 }
 
                 // Changes that only time has caused repeat the last offsets, so that the group fences a former owner of the partition.
-                if ((inbox.Next ?? (activeTask.Changed.Count > 0 ? inbox.Committed : null)) is { } next)
+                if ((inbox.Next ?? (hasChanged ? inbox.Committed : null)) is { } next)
                 {
-                    offsets.Add(inbox.Partition, next);
+                    offsets.Add(inbox.Partition, new CommittedOffset(next, LeaderEpoch.None, _commitsTime ? $"{time}" : ""));
                 }
             }
         }

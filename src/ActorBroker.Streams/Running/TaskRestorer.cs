@@ -58,7 +58,7 @@ internal sealed class TaskRestorer(
     {
         var (earlier, ended) = (default(State.IStateTable), activeTask.Ended);
         await OnLoopAsync(() => earlier = tables.FindEarlier(node, activeTask.Task.Partition)).ConfigureAwait(false);
-        var seeder = new TableSeeder(client, activeTask.Task, CommitRowsAsync);
+        var seeder = new TableSeeder(topology, client, activeTask.Task, CommitRowsAsync);
         var count = await seeder.SeedAsync(node, committed, earlier, ended).ConfigureAwait(false);
         await OnLoopAsync(() => tables.DropEarlier(node, activeTask.Task.Partition)).ConfigureAwait(false);
         return count;

@@ -11,10 +11,9 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 /// <param name="tables">Returns the committed state of a store partition.</param>
 /// <param name="globals">Returns a global table, which all tasks share.</param>
-/// <param name="keys">Creates the partitioning check for a task of a subtopology.</param>
 internal sealed class TaskTable(
-    Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Subtopology, KeyCheck> keys,
-    TimeProvider clock, Action<string> warn)
+    Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, TimeProvider clock,
+    Action<string> warn)
 {
     private readonly Dictionary<string, Subtopology> _subtopologies = topology.Sources.ToDictionary(
         source => source.Topic, source => source.Subtopology.Merged);
@@ -49,7 +48,6 @@ internal sealed class TaskTable(
                 topology, _subtopologies[partition.Topic], number, node => tables(node, number), globals,
                 () => clock.GetUtcNow().ToUnixTimeMilliseconds())
             {
-                Keys = keys(_subtopologies[partition.Topic]),
                 Warn = warn,
             };
             if (_waitsForSenders)
@@ -57,7 +55,7 @@ internal sealed class TaskTable(
                 task.WaitForSenders();
             }
 
-            var activeTask = new ActiveTask(task, coPartitioned);
+            var activeTask = new ActiveTask(topology, task, coPartitioned);
             foreach (var inbox in activeTask.Inboxes)
             {
                 _reading.Add(inbox.Partition, (activeTask, inbox));
@@ -105,6 +103,7 @@ internal sealed class TaskTable(
             {
                 var inbox = activeTask.InboxOf(topic);
                 var next = inbox.Records.TryPeek(out var waiting) ? waiting.Offset : consumer.Position(inbox.Partition) ?? Offset.Zero;
+                senders.Expect(report.Ends[inbox.Partition], report.Times[topic]);
                 senders.Update(report.Senders[topic], report.Ends[inbox.Partition], next, activeTask.Task.NewestMs);
             }
         }

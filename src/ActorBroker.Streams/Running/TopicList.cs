@@ -8,8 +8,8 @@ namespace ActorBroker.Streams.Running;
 /// names alone could also be those of an application's topics.</summary>
 internal static class TopicList
 {
-    /// <summary>The list keeps the topics of operators that have since been removed.</summary>
-    public static async Task RecordAsync(Topology topology, BrokerClient client, CancellationToken ct)
+    /// <returns>Null before the first run.</returns>
+    public static async Task<string[]?> ReadAsync(Topology topology, BrokerClient client, CancellationToken ct)
     {
         string[]? before = null;
         await foreach (var record in BoundedReader.ReadAsync(client, topology.MetadataTopic, ct).ConfigureAwait(false))
@@ -20,6 +20,12 @@ internal static class TopicList
             }
         }
 
+        return before;
+    }
+
+    /// <summary>The list keeps the topics of operators that have since been removed.</summary>
+    public static async Task RecordAsync(Topology topology, BrokerClient client, string[]? before, CancellationToken ct)
+    {
         string[] all = [.. (before ?? []).Union(topology.Stores.Select(store => store.Topic))
             .Union(topology.Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))];
         if (all.Length != before?.Length)

@@ -1,20 +1,25 @@
 using ActorBroker.Client;
 using ActorBroker.Streams.Tasks;
-using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Checks at startup that a topology's topics are co-partitioned where necessary, and creates its internal topics.</summary>
 internal sealed class TopicPlan
 {
-    /// <summary>The remedy for a source topic whose partition count has changed.</summary>
-    public const string RepartitionRemedy = "Give the topology another name, or start over with `actorbroker streams reset`.";
-
     private readonly Topology _topology;
     private readonly Dictionary<string, int> _partitions;
 
     /// <param name="partitions">The partition counts of the external source topics.</param>
-    public TopicPlan(Topology topology, Dictionary<string, int> partitions) => (_topology, _partitions) = (topology, partitions);
+    public TopicPlan(Topology topology, Dictionary<string, int> partitions) =>
+        (_topology, _partitions) = (topology.ForPartitions(topic => partitions[topic]), partitions);
+
+    /// <inheritdoc cref="Topology.ForPartitions"/>
+    public Topology Topology => _topology;
+
+    /// <summary>The remedy for state that cannot be used.</summary>
+    public static string StartOver(Topology topology) =>
+        $"To process the input again from the start, stop all instances and run `actorbroker streams reset {topology.Name} --execute`, "
+            + "or give the topology another name.";
 
     /// <summary>The internal topics. A partition count of −1 means the broker's default.</summary>
     /// <exception cref="InvalidOperationException">An operator needs co-partitioned topics, but their partition counts differ.</exception>
@@ -27,9 +32,7 @@ internal sealed class TopicPlan
 
         // Repartition topics have unlimited retention, so that no downtime loses records. Consumed records are deleted explicitly.
         var repartitions = _topology.Sources.Where(source => source.WrittenBy is not null)
-            .Select(
-                source => new NewTopic(
-                    source.Topic, CountOf(source.Subtopology.Merged), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+            .Select(source => new NewTopic(source.Topic, CountOf(source.Subtopology.Merged), Configs: TopicRetention.Unlimited));
         var changelogs = _topology.Stores
             .Select(
                 store => new NewTopic(
@@ -39,57 +42,35 @@ internal sealed class TopicPlan
         var members = new NewTopic(
             _topology.MembersTopic, 1,
             Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "3600000" });
-        return repartitions.Append(members).Concat(changelogs).Concat(_topology.InternalSinks.Select(topic => new NewTopic(topic)))
-            .Append(metadata);
+        return repartitions.Append(members).Concat(changelogs)
+            .Concat(_topology.InternalSinks.Select(topic => new NewTopic(topic, Configs: TopicRetention.Unlimited))).Append(metadata);
     }
 
-    /// <returns>The stores' changelogs, and the source topics of tables.</returns>
-    public static async Task<IReadOnlyDictionary<string, TopicDescription>> ApplyAsync(
-        Topology topology, BrokerAdmin admin, CancellationToken ct)
+    public static async Task<TopicPlan> ForAsync(Topology topology, BrokerAdmin admin, CancellationToken ct)
     {
         string[] read = [.. topology.Sources.Where(source => source.WrittenBy is null).Select(source => source.Topic)];
         var described = await DescribeAsync(topology, admin, read, ct).ConfigureAwait(false);
-        var plan = new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length));
-        foreach (var topic in plan.InternalTopics())
+        return new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length));
+    }
+
+    /// <returns>The stores' changelogs, and the source topics of tables.</returns>
+    public async Task<IReadOnlyDictionary<string, TopicDescription>> ApplyAsync(BrokerAdmin admin, CancellationToken ct)
+    {
+        foreach (var topic in InternalTopics())
         {
             var count = (await admin.EnsureTopicAsync(topic, ct).ConfigureAwait(false)).Partitions.Length;
             if (topic.Partitions > 0 && count != topic.Partitions)
             {
                 throw new InvalidOperationException(
-                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, but needs {topic.Partitions}: the partition "
-                        + "count of a source topic has changed. "
-                    + RepartitionRemedy);
+                    $"Topic '{topic.Name}' of topology {_topology.Name} has {count} partitions, but needs {topic.Partitions}: the "
+                        + $"partition count of a source topic has changed. {StartOver(_topology)}");
             }
         }
 
-        string[] stores = [.. topology.Stores.SelectMany(store => new[] { store.Topic, store.SourceTopic }).OfType<string>()];
+        string[] stores = [.. _topology.Stores.SelectMany(store => new[] { store.Topic, store.SourceTopic }).OfType<string>()];
         return stores.Length == 0
             ? new Dictionary<string, TopicDescription>()
             : (await admin.DescribeTopicsAsync(stores, ct: ct).ConfigureAwait(false)).ToDictionary(topic => topic.Name);
-    }
-
-    /// <summary>A global table has no changelog, because every instance reads all of its topic.</summary>
-    public static async Task CheckGlobalsAsync(Topology topology, BrokerAdmin admin, ILoggingAdapter log, CancellationToken ct)
-    {
-        foreach (var topic in topology.Globals.Select(store => store.Topic))
-        {
-            try
-            {
-                var configs = await admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false);
-                var values = configs.ToDictionary(config => config.Name, config => config.Value);
-                if (values.GetValueOrDefault("cleanup.policy")?.Contains("delete", StringComparison.Ordinal) == true
-                    && (values.GetValueOrDefault("retention.ms"), values.GetValueOrDefault("retention.bytes")) is not ("-1", "-1"))
-                {
-                    log.Warning(
-                        "Topology {0} loads global table '{1}' at each start, and will then lack the rows that retention has removed: "
-                            + "set cleanup.policy=compact on that topic, or use Table, which has a changelog", topology.Name, topic);
-                }
-            }
-            catch (BrokerException error)
-            {
-                log.Debug("{0}: could not read the cleanup policy of '{1}': {2}", topology.Name, topic, error.Message);
-            }
-        }
     }
 
     private static async Task<IReadOnlyList<TopicDescription>> DescribeAsync(

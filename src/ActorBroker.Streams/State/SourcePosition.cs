@@ -7,10 +7,14 @@ namespace ActorBroker.Streams.State;
 /// committed and restored with the rows.</summary>
 internal static class SourcePosition
 {
-    /// <summary>Not valid UTF-8 or JSON, and longer than any number or UUID.</summary>
-    private static readonly byte[] Key = [0xFF, 0xFF, .. "actorbroker.source-position"u8];
+    /// <summary>Begins the keys of a table's own entries. Not valid UTF-8 or JSON, and such keys are longer than any number or
+    /// UUID.</summary>
+    public static readonly byte[] Prefix = [0xFF, 0xFF, .. "actorbroker."u8];
 
-    public static bool IsKey(byte[] key) => key.AsSpan().SequenceEqual(Key);
+    private static readonly byte[] Key = [.. Prefix, .. "source-position"u8];
+
+    /// <summary>Whether a key belongs to this entry or to <see cref="RowOrigins"/>, and not to a row.</summary>
+    public static bool IsInternal(byte[] key) => key.AsSpan().StartsWith(Prefix);
 
     /// <returns>Null if the changelog has none of the source topic's rows yet.</returns>
     public static Offset? Read(StateStore store) =>

@@ -1,7 +1,7 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>Advances an idle task's stream time from its newest event at wall-clock speed. The last window therefore closes, even when old
-/// events are replayed.</summary>
+/// <summary>Lets an idle task's stream time catch up with its newest event. With <see cref="Topology.IdleAfter"/>, time then goes on at
+/// wall-clock speed, so that the last window closes, even when old events are replayed.</summary>
 internal sealed class IdleClock
 {
     private long _eventMs = long.MinValue;
@@ -12,7 +12,8 @@ internal sealed class IdleClock
     public void MarkActive(StreamTask task, long nowMs) => (_eventMs, _activeAtMs) = (task.NewestMs, nowMs);
 
     /// <summary>Call while the task has no input.</summary>
-    public void Idle(StreamTask task, long nowMs)
+    /// <param name="idleAfterMs">Applies if the topology sets none.</param>
+    public void Idle(StreamTask task, long nowMs, long idleAfterMs = long.MaxValue)
     {
         if (task.CatchUpWithTables())
         {
@@ -23,7 +24,7 @@ internal sealed class IdleClock
         {
             // Even without the wall clock, stream time follows the upstream tasks that have caught up since the last record.
             var idleMs = nowMs - _activeAtMs;
-            task.AdvanceTime(_eventMs + (idleMs >= task.IdleAfterMs ? idleMs : 0));
+            task.AdvanceTime(_eventMs + (idleMs >= (task.IdleAfterMs ?? idleAfterMs) ? idleMs : 0));
         }
     }
 }

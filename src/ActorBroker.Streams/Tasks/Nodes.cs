@@ -12,6 +12,9 @@ internal sealed record SourceNode(
 {
     /// <summary>The timestamp extractor; null for the records' own timestamps.</summary>
     public Func<InputRecord, long>? EventTime { get; init; }
+
+    /// <summary>The input whose misplaced records this topic carries (<see cref="RecordMover"/>); null for any other topic.</summary>
+    public (string Topic, int Partitions)? MovedFrom { get; init; }
 }
 
 /// <summary>The input from which a store's content was computed.</summary>
@@ -48,7 +51,7 @@ internal sealed record StoreNode(
     /// <returns>False if the record was skipped.</returns>
     public bool Load(StateStore store, byte[]? key, byte[]? value, long timestampMs)
     {
-        if (key is null || (Accepts is not null && !SourcePosition.IsKey(key) && !Accepts(value)))
+        if (key is null || (Accepts is not null && !SourcePosition.IsInternal(key) && !Accepts(value)))
         {
             return false;
         }
@@ -67,6 +70,6 @@ internal sealed record StoreNode(
     /// <summary>The committed keys and values of a table in [from, end), for queries.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> Query(StateStore store, byte[] from, byte[]? end) => !IsTable
         ? store.Committed(from, end)
-        : store.Committed(from, end).Where(entry => !SourcePosition.IsKey(entry.Key))
+        : store.Committed(from, end).Where(entry => !SourcePosition.IsInternal(entry.Key))
             .Select(entry => KeyValuePair.Create(entry.Key, new Row(entry.Value).Value!));
 }

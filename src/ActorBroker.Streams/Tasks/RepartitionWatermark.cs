@@ -5,14 +5,20 @@ namespace ActorBroker.Streams.Tasks;
 /// <summary>The watermark of one repartition topic in a task. The senders, which are the upstream tasks that write to it, consume at
 /// different speeds. A lagging sender has yet to send older events, so the task's stream time waits for it.</summary>
 /// <remarks>Not thread-safe. Until the first report from the <c>SenderLagMonitor</c>, all senders count as lagging. Senders put their own
-/// stream time into record headers. The task's stream time stands still while a lagging sender has sent no such header.</remarks>
+/// stream time into record headers, and commit it (<see cref="TaskTime"/>). The task's time does not pass that of a lagging one.</remarks>
 internal sealed class RepartitionWatermark
 {
+    /// <summary>Bounds the memory of a task that is stuck.</summary>
+    private const int CommittedMax = 1000;
+
     private static readonly Offset Never = new(long.MaxValue);
     private readonly Dictionary<Sender, long> _senderTimes = [];
 
     /// <summary>The senders that lag or lagged, each with the topic offset before which its delayed events lie.</summary>
     private readonly Dictionary<Sender, Offset> _waitedFor = [];
+
+    /// <summary>The times that senders have committed, each valid once the task has consumed the topic up to that offset.</summary>
+    private readonly Queue<(Offset End, IReadOnlyDictionary<Sender, long> Times)> _committed = [];
     private Sender[] _all = [];
     private SafeWatermark _safeTime = new();
     private bool _hasReport;
@@ -30,6 +36,12 @@ internal sealed class RepartitionWatermark
         FindLimit();
     }
 
+    /// <summary>Takes the times that senders had committed when the partition had this end. Call it before <see cref="Update"/>.</summary>
+    public void Expect(Offset end, IReadOnlyDictionary<Sender, long> times)
+    {
+        if (_committed.Count < CommittedMax) _committed.Enqueue((end, times));
+    }
+
     /// <summary>Applies a report on all senders.</summary>
     /// <param name="end">The partition's end offset, read after the senders' lag.</param>
     /// <param name="next">The offset that the task processes next.</param>
@@ -38,6 +50,14 @@ internal sealed class RepartitionWatermark
     {
         _all = [.. senders.Select(each => each.Sender)];
         _safeTime.Update(end, next, newestMs);
+        while (_committed.TryPeek(out var committed) && committed.End <= next)
+        {
+            foreach (var (sender, timeMs) in _committed.Dequeue().Times)
+            {
+                _senderTimes[sender] = Math.Max(timeMs, _senderTimes.GetValueOrDefault(sender, long.MinValue));
+            }
+        }
+
         foreach (var (sender, isBehind) in senders)
         {
             if (isBehind)
@@ -67,6 +87,7 @@ internal sealed class RepartitionWatermark
     {
         _senderTimes.Clear();
         _waitedFor.Clear();
+        _committed.Clear();
         (_hasReport, LimitMs, CompleteMs, _safeTime) = (false, long.MinValue, long.MinValue, new());
     }
 

@@ -15,8 +15,7 @@ internal sealed class StreamTask
 
     private readonly Func<long> _wallNow;
     private readonly TaskContext _context;
-    // By topic. IsOwn marks an internal topic that the topology writes itself, such as a repartition topic.
-    private readonly Dictionary<string, (Action<InputRecord> Take, Sender Self, bool IsOwn, long LeadMs)> _sources;
+    private readonly Dictionary<string, Source> _sources;
     private readonly Dictionary<string, Func<InputRecord, long>> _extractors;
     private readonly Dictionary<string, RepartitionWatermark> _senders = [];
     private (InputRecord Record, Exception Cause)? _rejected;
@@ -33,14 +32,20 @@ internal sealed class StreamTask
         Func<long> wallNow)
     {
         (Partition, _wallNow, _context) = (partition, wallNow, new TaskContext(topology, partition, tables, globals, wallNow));
-        IdleAfterMs = topology.IdleAfterMs;
+        (IdleAfterMs, IsTimedByEvents) = (topology.IdleAfterMs, topology.IsTimedByEvents);
         Subtopology = subtopology;
         var sources = topology.Sources.FindAll(source => source.Subtopology.Merged == subtopology);
         var leads = TableJoinNode.LeadsOf(topology, subtopology);
-        _sources = sources.ToDictionary(
-            source => source.Topic,
-            source => (source.Open(_context), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null,
-                leads.GetValueOrDefault(source.Topic)));
+        _sources = sources.ToDictionary(source => source.Topic, source =>
+        {
+            var input = source.MovedFrom?.Topic ?? source.Topic;
+            var (leadMs, moved) = (leads.GetValueOrDefault(input), sources.Find(each => each.MovedFrom?.Topic == input));
+            var isTable = topology.Stores.Exists(store => store.SourceTopic == input);
+            return new Source(
+                source.Open(_context), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null, leadMs,
+                leadMs == 0 || (source.MovedFrom is null && !(isTable && IsTimedByEvents)),
+                moved is null ? null : new RecordMover(topology, moved));
+        });
         _extractors = sources.Where(source => source.EventTime is not null).ToDictionary(each => each.Topic, each => each.EventTime!);
     }
 
@@ -48,8 +53,8 @@ internal sealed class StreamTask
 
     public int Partition { get; }
 
-    /// <summary>Checks the partitioning of records from external topics.</summary>
-    public required KeyCheck Keys { private get; init; }
+    /// <inheritdoc cref="TaskContext.AreRowsMovedIn"/>
+    public bool AreRowsMovedIn { get => _context.AreRowsMovedIn; set => _context.AreRowsMovedIn = value; }
 
     /// <inheritdoc cref="TaskContext.Warn"/>
     public Action<string> Warn { get => _context.Warn; init => _context.Warn = value; }
@@ -59,8 +64,13 @@ internal sealed class StreamTask
 
     public bool HasWallClocks => _context.WallClocks.Count > 0;
 
-    /// <inheritdoc cref="Topology.IdleAfter"/>
-    public long IdleAfterMs { get; }
+    /// <inheritdoc cref="Topology.IdleAfterMs"/>
+    public long? IdleAfterMs { get; }
+
+    /// <inheritdoc cref="Topology.IsTimedByEvents"/>
+    public bool IsTimedByEvents { get; }
+
+    public TaskTime Time => new(_context.TimeMs, _context.NewestMs, _context.HasTimedResults);
 
     /// <summary>Restore these before the first record, and then call <see cref="Begin"/>.</summary>
     public IReadOnlyDictionary<StoreNode, StateStore> Stores => _context.Stores;
@@ -71,8 +81,8 @@ internal sealed class StreamTask
     /// <summary>The watermark of each repartition topic. Empty unless <see cref="WaitForSenders"/> was called.</summary>
     public IReadOnlyDictionary<string, RepartitionWatermark> Senders => _senders;
 
-    /// <summary>Whether any operator reacts to the passage of time.</summary>
-    public bool HasClocks => _context.Clocks.Count > 0;
+    /// <summary>Whether any operator or downstream task reacts to the passage of time.</summary>
+    public bool HasClocks => _context.Clocks.Count > 0 || _senders.Count > 0;
 
     /// <summary>The current operator and record, for diagnostics. Any thread may read it, but may see inconsistent values.</summary>
     public (string Operator, TopicPartition Partition, Offset Offset) Location =>
@@ -123,6 +133,9 @@ internal sealed class StreamTask
     /// <summary>How far ahead of the task's other topics this one is read, in milliseconds of event time.</summary>
     public long LeadOf(string topic) => _sources[topic].LeadMs;
 
+    /// <summary>Whether the topic carries the records that other tasks have moved here.</summary>
+    public bool IsMoved(string topic) => _sources[topic] is { IsOwn: true, Mover: not null };
+
     /// <summary>Applies the topic's timestamp extractor. Call it before the records of several topics are put in time order.</summary>
     public InputRecord WithEventTime(in InputRecord record)
     {
@@ -171,13 +184,16 @@ internal sealed class StreamTask
             senders.Observe(sender, time);
         }
 
-        if (_rejected is var (rejected, cause) && (rejected.From, rejected.Offset) == (record.From, record.Offset))
+        var rejection = _rejected is var (rejected, cause) && (rejected.From, rejected.Offset) == (record.From, record.Offset)
+            ? cause
+            : null;
+        if (source is { IsOwn: true, Mover: { } mover })
         {
-            Fail(record, cause);
-            return;
+            record = mover.Original(record);
+            _context.Operator = record.From.Topic;
         }
 
-        if (!source.IsOwn && (record.Failure ?? Keys.FindProblem(record)) is { } problem)
+        if ((rejection ?? record.Failure) is { } problem)
         {
             Fail(record, problem);
             return;
@@ -191,14 +207,25 @@ internal sealed class StreamTask
             return;
         }
 
-        if (!isAhead && source.LeadMs > 0)
+        if (!isAhead && source.AdvancesTime && source.LeadMs > 0)
         {
             _tablesMs = Math.Max(_tablesMs, record.TimestampMs);
         }
 
-        if (!isAhead && source.LeadMs < TableJoinNode.Unlimited)
+        if (!isAhead && source.AdvancesTime && source.LeadMs < TableJoinNode.Unlimited)
         {
             AdvanceTo(record.TimestampMs - source.LeadMs);
+        }
+
+        if (!source.IsOwn && source.Mover?.Move(record) is { } moved)
+        {
+            _context.Output.Add(moved);
+            return;
+        }
+
+        foreach (var release in _context.Releases)
+        {
+            release();
         }
 
         _context.Operator = record.From.Topic;
@@ -323,4 +350,9 @@ internal sealed class StreamTask
 
         Begin();
     }
+
+    /// <param name="IsOwn">The topology writes the topic itself, as it does a repartition topic.</param>
+    /// <param name="AdvancesTime">False for the rows of a joined table, which are not events.</param>
+    /// <param name="Mover">Set for an input whose misplaced records are moved, and for the topic that carries them.</param>
+    private sealed record Source(Action<InputRecord> Take, Sender Self, bool IsOwn, long LeadMs, bool AdvancesTime, RecordMover? Mover);
 }

@@ -49,6 +49,15 @@ internal sealed class TaskContext(
     /// <summary>Whether a joined table has unprocessed rows, which are therefore dated after the current event.</summary>
     public bool HasLaterRows { get; set; }
 
+    /// <summary>Whether this task has received every row that other tasks had to move here before the current event was written.</summary>
+    public bool AreRowsMovedIn { get; set; } = true;
+
+    /// <summary>Called before each record, to release the events that have waited for <see cref="AreRowsMovedIn"/>.</summary>
+    public List<Action> Releases { get; } = [];
+
+    /// <summary>The topology as it runs; see <see cref="Topology.ForPartitions"/>.</summary>
+    public Topology Topology => topology;
+
     public int Partition => partition;
 
     public long WallNowMs => wallNow();
@@ -69,7 +78,7 @@ internal sealed class TaskContext(
     /// <summary>The stream time, or a millisecond less while upstream tasks may still send events of that time.</summary>
     public long CompleteMs { get; set; } = long.MinValue;
 
-    /// <summary>The newest timestamp so far, in Unix milliseconds. It advances with the wall clock while the task is idle.</summary>
+    /// <summary>The newest timestamp so far, in Unix milliseconds. <see cref="Topology.IdleAfter"/> lets the clock advance it.</summary>
     public long NewestMs { get; set; } = long.MinValue;
 
     /// <summary>This task's identity as seen by downstream tasks.</summary>

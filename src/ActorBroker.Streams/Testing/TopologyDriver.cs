@@ -30,7 +30,8 @@ public sealed class TopologyDriver
     {
         ArgumentNullException.ThrowIfNull(topology);
         ArgumentOutOfRangeException.ThrowIfLessThan(partitions, 1);
-        (_topology, _partitions, Now) = (topology, partitions, start ?? new DateTimeOffset(2000, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        _topology = topology.ForPartitions(_ => partitions);
+        (_partitions, Now) = (partitions, start ?? new DateTimeOffset(2000, 1, 1, 0, 0, 0, TimeSpan.Zero));
         _globals = topology.Globals.ToDictionary(
             node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
         Start();
@@ -75,7 +76,8 @@ public sealed class TopologyDriver
         ProcessPending();
     }
 
-    /// <summary>Advances the clock without any input.</summary>
+    /// <summary>Advances the clock, and event time with it, as later events in every partition would. A topology that has called
+    /// <see cref="Topology.IdleAfter"/> is idle for this long instead.</summary>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
@@ -87,7 +89,7 @@ public sealed class TopologyDriver
         {
             foreach (var run in subtopology)
             {
-                run.Clock.Idle(run.Task, Now.ToUnixTimeMilliseconds());
+                run.Clock.Idle(run.Task, Now.ToUnixTimeMilliseconds(), idleAfterMs: 0);
                 run.Task.FireTimers(includesWallClock: true);
                 Commit(run.Task);
             }
@@ -162,17 +164,15 @@ public sealed class TopologyDriver
 
     private void Start()
     {
-        foreach (var subtopology in _topology.Sources.Select(source => source.Subtopology.Merged).Reverse().Distinct().Reverse())
+        foreach (var subtopology in _topology.Sources.Where(source => source.MovedFrom is null).Select(source => source.Subtopology.Merged)
+            .Reverse().Distinct().Reverse())
         {
             for (var partition = 0; partition < _partitions; partition++)
             {
                 var run = new Run(
                     new StreamTask(
                         _topology, subtopology, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store,
-                        () => Now.ToUnixTimeMilliseconds())
-                    {
-                        Keys = new KeyCheck(_topology, subtopology, _partitions, warn: _ => { }),
-                    });
+                        () => Now.ToUnixTimeMilliseconds()));
                 _tasks.Add((subtopology, partition), run);
                 run.Begin(Now);
             }

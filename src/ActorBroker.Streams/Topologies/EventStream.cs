@@ -214,7 +214,8 @@ public sealed class EventStream<TKey, TValue>
     /// <param name="name">Names the stores, NAME and NAME-timers.</param>
     /// <param name="seed">The initial state of each key.</param>
     /// <param name="onEvent">Called for each event that has a key.</param>
-    /// <param name="onTimer">Called for each timer, in time order. Event-time timers fire before any event of that time or later.</param>
+    /// <param name="onTimer">Called for each of a key's timers, in time order. An event-time timer fires before the key's events of that
+    /// time or later, unless they come through <c>KeyBy</c> from a task that is ahead of others.</param>
     public EventStream<TKey, TOut> Process<TState, TOut>(
         string name, TState seed, Action<ProcessorContext<TKey, TState, TOut>, Event<TKey, TValue>> onEvent,
         Action<ProcessorContext<TKey, TState, TOut>, StreamTimer>? onTimer = null)
@@ -230,8 +231,16 @@ public sealed class EventStream<TKey, TValue>
         var results = new EventStream<TKey, TOut>(Topology, Subtopology, Key, onTimer is null ? Upstream : Upstream.DelayedBy(0));
         AddKeyed(name, scope =>
         {
-            var processor = new KeyedProcessor<TKey, TState, TOut>(new(scope, Upstream.DelayMs), node, results.Open(scope));
-            return (byte[] key, in Event<TKey, TValue> e) => processor.Call(key, e.With<TOut>(default!), onEvent, e);
+            var processor = new KeyedProcessor<TKey, TState, TOut>(new(scope, Upstream.DelayMs), node, results.Open(scope))
+            {
+                FiresByKey = Upstream.DelayMs == 0 && scope.Topology.HasMoves(Subtopology)
+                    && !Upstream.Topics.Any(Topology.IsInternalSource),
+            };
+            return (byte[] key, in Event<TKey, TValue> e) =>
+            {
+                processor.FireBefore(key, e.TimestampMs);
+                processor.Call(key, e.With<TOut>(default!), onEvent, e);
+            };
         });
         return results;
     }

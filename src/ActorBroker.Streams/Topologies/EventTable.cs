@@ -21,6 +21,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <summary>The longest time for which upstream operators may hold back the events that join the table.</summary>
     private long _eventDelayMs;
     private int _buffers;
+    private int _waiting;
 
     internal EventTable(EventStream<TKey, TValue> changes, StoreNode store, Serde<TValue> value)
     {
@@ -273,7 +274,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <summary>The handler for the records of the table's source topic.</summary>
     internal Action<InputRecord> OpenSource(TaskContext scope, Serde<TKey> keys, Serde<TValue> values)
     {
-        var applyChange = Open(scope);
+        var (applyChange, rows) = (Open(scope), scope.Store(Store));
+        var ordersPartitions = !History.IsVersioned && scope.Topology.HasMoves(Store.Subtopology);
         return record =>
         {
             if (record.Key is null)
@@ -284,6 +286,11 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
             // Deserialize before storing, so that a join never finds an unreadable value.
             var (key, value) = (keys.Read(record.Key), record.Value is null ? default! : values.Read(record.Value));
+            if (ordersPartitions && !RowOrigins.TryAdvance(rows, record.Key, record.From.Partition, scope.Partition, record.TimestampMs))
+            {
+                return;
+            }
+
             applyChange(record.Key, record.Value, new Event<TKey, TValue>(key, value, record.TimestampMs) { Headers = record.Headers });
         };
     }
@@ -305,6 +312,9 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
     /// <summary>The store name for the held events of another join.</summary>
     internal string NextBufferName() => $"{Topology.ShortName(Store.Name)}-held-{++_buffers}";
+
+    /// <summary>The store name for another join's events that wait for moved rows.</summary>
+    internal string NextWaitingName() => $"{Topology.ShortName(Store.Name)}-waiting-{++_waiting}";
 
     private void RequireNotJoined()
     {

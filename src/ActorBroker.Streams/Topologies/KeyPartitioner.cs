@@ -14,7 +14,7 @@ internal sealed class KeyPartitioner : IPartitioner
     public void Register(string topic, int suffixBytes) => _suffixBytes[topic] = suffixBytes;
 
     public int Choose(string topic, NullableBytes key, int partitionCount) =>
-        !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0
+        !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0 && key.Span.Length >= suffix
         ? Murmur2.PartitionOf(key.Span[..^suffix], partitionCount)
         : _default.Choose(topic, key, partitionCount);
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Topologies;
 /// <summary>Joins each event with the version of its key's row that was valid at the event's time.</summary>
 /// <remarks>The result does not depend on the order in which a task receives its topics. The table is read ahead of the events
 /// (<see cref="TableJoinNode"/>) and keeps its replaced versions (<see cref="TableVersions"/>). If its rows come through an internal
-/// topic, the events also wait for that topic's watermark (<see cref="GraceBuffer"/>).</remarks>
+/// topic, or other tasks may still move some here, the events also wait for the watermark (<see cref="GraceBuffer"/>).</remarks>
 internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
 {
     private readonly EventStream<TKey, TValue> _events;
@@ -20,6 +20,9 @@ internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
     /// <summary>Null if the table is computed from the events' own topic, whose order then decides.</summary>
     private readonly string? _lateTopic;
     private readonly StoreNode? _buffer;
+
+    /// <summary>Takes the place of a missing <see cref="_buffer"/> where rows are moved.</summary>
+    private readonly StoreNode? _bufferForMoves;
 
     public StreamTableJoin(EventStream<TKey, TValue> events, EventTable<TKey, TTable> table, Func<TValue, TTable?, TOut> join, bool isLeft)
     {
@@ -43,6 +46,13 @@ internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
                     table.NextBufferName(), subtopology, "hold", $"events as {_value.Format}, by {events.Key.Format}", isOrdered: true);
                 upstream = upstream.DelayedBy(history.GraceMs);
             }
+            else if (tableTopics.Count > 0)
+            {
+                var name = table.NextWaitingName();
+                topology.StoresForMoves.Add(_bufferForMoves = new StoreNode(
+                    name, subtopology, topology.ChangelogOf(name), IsSource: false, $"events as {_value.Format}, by {events.Key.Format}",
+                    IsOrdered: true));
+            }
         }
 
         Output = new EventStream<TKey, TOut>(topology, subtopology, events.Key, upstream);
@@ -54,9 +64,13 @@ internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
     private Step<TKey, TValue> Open(TaskContext scope)
     {
         var (lookUp, next) = (OpenLookup(scope), Output.Open(scope));
-        var buffer = _buffer is null ? null : new GraceBuffer(
-            new(scope, _events.Upstream.DelayMs), scope.Store(_buffer), _table.History.GraceMs,
-            held => lookUp(held.Key!, held.ToEvent(_events.Key, _value)));
+        var awaitsMoves = _bufferForMoves is not null && scope.Topology.HasMoves(_events.Subtopology);
+
+        // Waiting for moves adds no delay for downstream operators, so its clock must come before theirs.
+        var buffer = (awaitsMoves ? _bufferForMoves : _buffer) is not { } store ? null : new GraceBuffer(
+            new(scope, _events.Upstream.DelayMs - (awaitsMoves ? 1 : 0)), scope.Store(store), _table.History.GraceMs,
+            held => lookUp(held.Key!, held.ToEvent(_events.Key, _value)))
+        { AwaitsOnlyMoves = awaitsMoves };
         return (in Event<TKey, TValue> e) =>
         {
             scope.Operator = _name;
@@ -91,10 +105,10 @@ internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
             var found = Lookup.Known;
             if (versions is null) row = rows.GetRow(key);
             else found = versions.Find(key, e.TimestampMs, out row);
-            if (found != Lookup.Known && !hasWarned)
+            if (found == Lookup.TooEarly && !hasWarned)
             {
                 hasWarned = true;
-                scope.Warn(WarningOf(found, scope, e.Timestamp));
+                scope.Warn(WarningOf(scope, e.Timestamp));
             }
 
             if (found == Lookup.Expired)
@@ -108,8 +122,7 @@ internal sealed class StreamTableJoin<TKey, TValue, TTable, TOut>
         };
     }
 
-    private string WarningOf(Lookup found, TaskContext scope, DateTimeOffset time) =>
-        $"Topology {_events.Topology.Name}, {_name}: an event of {time:O} in {scope.CurrentRecord.Partition} " + (found == Lookup.Expired
-            ? $"is older than the table's history, and went to '{_lateTopic}'. Keep more with Versioned(history), or use Backdated()."
-            : "found no row, because the table's rows are dated after it. If the table begins with a snapshot, use Backdated().");
+    private string WarningOf(TaskContext scope, DateTimeOffset time) =>
+        $"Topology {_events.Topology.Name}, {_name}: an event of {time:O} in {scope.CurrentRecord.Partition} found no row, because the "
+            + "table's rows are dated after it. If the table begins with a snapshot, use Backdated().";
 }

@@ -4,9 +4,8 @@ using ActorBroker.Streams.Windows;
 namespace ActorBroker.Streams;
 
 /// <summary>Events grouped by key and event-time window.</summary>
-/// <remarks>A partition's stream time is its newest timestamp. While the partition is idle, it advances with the wall clock, so that the
-/// last window closes too. An event that arrives after its window has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and
-/// timestamp.</remarks>
+/// <remarks>A partition's stream time is its newest timestamp, so a window closes when a later event arrives. An event that arrives after
+/// its window has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and timestamp.</remarks>
 public sealed class WindowedStream<TKey, TValue>
 {
     private readonly EventStream<TKey, TValue> _events;

@@ -27,6 +27,18 @@ internal sealed class GraceBuffer
         StoredTime.Register(_scope, store, Load);
     }
 
+    /// <summary>Whether events wait only for rows that other tasks move here, which the task may know to have arrived before its time
+    /// says so.</summary>
+    public bool AwaitsOnlyMoves
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value) _scope.Releases.Add(ReleaseDue);
+        }
+    }
+
     /// <summary>An event that is too far in the future to have advanced the task's time does not wait either.</summary>
     public bool MustHold(long timeMs) => !IsDue(timeMs) && (_graceMs > 0 || timeMs <= _scope.NewestMs);
 
@@ -45,7 +57,7 @@ internal sealed class GraceBuffer
         _held.Enqueue(storeKey, storeKey);
     }
 
-    private bool IsDue(long timeMs) => timeMs + _graceMs <= _scope.CompleteMs;
+    private bool IsDue(long timeMs) => timeMs + _graceMs <= _scope.CompleteMs || (AwaitsOnlyMoves && _scope.AreRowsMovedIn);
 
     private void ReleaseDue()
     {

@@ -30,8 +30,7 @@ internal static class Pipelines
         .Window(Tumbling.Of(TimeSpan.FromMinutes(1)).Grace(TimeSpan.FromMinutes(5)))
         .Aggregate("sums", 0m, (sum, order) => sum + order.Total, Emit.OnUpdate)
         .Select(sum => new Sales(sum.Key.Key, sum.Key.Start, sum.Value))
-        .To(Names.Sales)
-        .ExactlyOnce();
+        .To(Names.Sales);
 
     public static Topology FraudAlarm()
     {
@@ -45,7 +44,6 @@ internal static class Pipelines
             .Where(both => both.Value.Order.Country != both.Value.Login.Country)
             .Select(
                 both => new Alarm(both.Value.Order.Id, $"paid from {both.Value.Order.Country}, logged in from {both.Value.Login.Country}"))
-            .To(Names.Alarms)
-            .ExactlyOnce();
+            .To(Names.Alarms);
     }
 }

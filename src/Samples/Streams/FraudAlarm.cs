@@ -18,8 +18,7 @@ public static class FraudAlarm
                 both => new Alarm(
                     both.Key, both.Value.Payment.Amount,
                     $"paid in {both.Value.Payment.Country}, logged in from {both.Value.Login.Country}"))
-            .To("alarms")
-            .ExactlyOnce();
+            .To("alarms");
     }
 
     internal static IEnumerable<(string Topic, string Key, object Value)> Events(Random random)

@@ -14,8 +14,7 @@ public static class SalesPerMinute
             .Window(Tumbling.Of(TimeSpan.FromMinutes(1)).Grace(TimeSpan.FromSeconds(10)))
             .Aggregate("sales", 0m, (sum, order) => sum + order.Total, Emit.OnClose)
             .Select(sum => new Sales(sum.Key.Key, sum.Key.Start, sum.Value))
-            .To("sales")
-            .ExactlyOnce();
+            .To("sales");
     }
 
     internal static IEnumerable<(string Topic, string Key, object Value)> Events(Random random)

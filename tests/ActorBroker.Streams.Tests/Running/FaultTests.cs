@@ -122,7 +122,7 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
 
         Task RunAsync(ActorSystem system)
         {
-            var topology = new Topology($"giving-{orders}").ExactlyOnce();
+            var topology = new Topology($"giving-{orders}").AssumeCoPartitioned();
             topology.Stream<string, string>(orders).Count("counted").To(counts);
             return topology.RunAsync(system, new StreamOptions { TransactionTimeout = TimeSpan.FromMinutes(1) }, stop.Token);
         }

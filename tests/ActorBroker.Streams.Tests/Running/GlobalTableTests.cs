@@ -17,8 +17,11 @@ public sealed class GlobalTableTests(StreamNode node) : IClassFixture<StreamNode
     private string _output = "";
     private int _lookups;
 
-    public async Task InitializeAsync() =>
-        (_events, _rows, _output) = (await node.NewTopicAsync(), await node.NewTopicAsync(2), await node.NewTopicAsync());
+    public async Task InitializeAsync()
+    {
+        (_events, _rows, _output) = (await node.NewTopicAsync(), $"{await node.NewTopicAsync()}.rows", await node.NewTopicAsync());
+        await CreateRowsAsync();
+    }
 
     public async Task DisposeAsync() => await _producer.DisposeAsync();
 
@@ -44,7 +47,7 @@ public sealed class GlobalTableTests(StreamNode node) : IClassFixture<StreamNode
         Assert.Equal("Iceland", await LookUpAsync(running, "is"));
 
         await WithTimeout(node.Client.Admin.DeleteTopicAsync(_rows));
-        await WithTimeout(node.Client.Admin.CreateTopicAsync(new NewTopic(_rows, 2)));
+        await CreateRowsAsync();
         await PutAsync(0, "cl", "Chile");
 
         await running.UntilAsync(async () => await LookUpAsync(running, "cl") == "Chile");
@@ -98,6 +101,9 @@ public sealed class GlobalTableTests(StreamNode node) : IClassFixture<StreamNode
             Assert.Equal((key, expected), (key, await LookUpAsync(running, key)));
         }
     }
+
+    private Task CreateRowsAsync() => WithTimeout(node.Client.Admin.CreateTopicAsync(
+        new NewTopic(_rows, 2, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" })));
 
     private RunningTopology Start(RecordedLog? log = null)
     {

@@ -19,9 +19,9 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var (from, to) = (await node.NewTopicAsync(3), await node.NewTopicAsync());
         var topology = new Topology($"counts-{from}");
         topology.Stream<string, string>(from).KeyBy(word => word.Value).Count("counted").To(to);
-        if (isExactlyOnce)
+        if (!isExactlyOnce)
         {
-            topology.ExactlyOnce();
+            topology.AtLeastOnce();
         }
 
         for (var run = 1; run <= 2; run++)
@@ -50,12 +50,12 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         const int Each = 10_000;
         const int Partitions = 3;
         var (from, to) = (await node.NewTopicAsync(Partitions), await node.NewTopicAsync());
-        var topology = new Topology($"backlog-{from}");
+        var topology = new Topology($"backlog-{from}").IdleAfter(TimeSpan.Zero);
         topology.Stream<string, string>(from).Where(e => e.Value.Length > 0).KeyBy(_ => "all").KeyBy(e => e.Key)
             .Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("counted", Emit.OnClose).To(to);
-        if (isExactlyOnce)
+        if (!isExactlyOnce)
         {
-            topology.ExactlyOnce();
+            topology.AtLeastOnce();
         }
 
         var value = new string('x', 100);
@@ -89,7 +89,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         int[] seconds = [1, 3600, 3000];
         var (from, to) = (await node.NewTopicAsync(seconds.Length), await node.NewTopicAsync());
-        var topology = new Topology($"chain-{from}");
+        var topology = new Topology($"chain-{from}").IdleAfter(TimeSpan.Zero).AssumeCoPartitioned();
         topology.Stream<string, string>(from).Window(Sessions.Of(TimeSpan.FromSeconds(4))).Count("first")
             .KeyBy(_ => "all").Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("second", Emit.OnClose).To(to);
         await using (var producer = node.Client.CreateProducer<string, string>())
@@ -115,7 +115,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     [Fact]
     public async Task Unreadable_global_table_record_fails_the_run_or_becomes_a_dead_letter()
     {
-        var (from, rates, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());
+        var (from, rates, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(isCompacted: true), await node.NewTopicAsync());
         await node.FillAsync(rates, 1);
         var topology = new Topology($"global-{from}");
         topology.Stream<string, string>(from).Join(topology.GlobalTable<string, int[]>(rates), e => e.Key, (value, _) => value).To(to);
@@ -136,7 +136,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         var topology = new Topology($"disk-{from}");
-        topology.Stream<string, string>(from).Count("counted").To(to).ExactlyOnce();
+        topology.Stream<string, string>(from).Count("counted").To(to);
         var path = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
         try
         {
@@ -170,7 +170,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         const int Each = 100;
         var (from, to) = (await node.NewTopicAsync(4), await node.NewTopicAsync(2));
         var topology = new Topology($"members-{from}");
-        topology.Stream<string, string>(from).KeyBy(word => word.Value).Count("counted").To(to).ExactlyOnce();
+        topology.Stream<string, string>(from).KeyBy(word => word.Value).Count("counted").To(to);
         var options = new StreamOptions { TransactionTimeout = TimeSpan.FromSeconds(2) };
         var (random, path) = (new Random(7), Directory.CreateTempSubdirectory("actorbroker-state-").FullName);
         var members = new List<(ActorSystem System, Task Running, CancellationTokenSource Stop)>();
@@ -280,7 +280,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             var topology = new Topology($"{name}-{from}");
             topology.Stream<string, string>(from).Aggregate("texts", "", (text, more) => text + more).ToStream().Select(e => e.Value.Length)
                 .To(to);
-            return isExactlyOnce ? topology.ExactlyOnce() : topology;
+            return isExactlyOnce ? topology : topology.AtLeastOnce();
         }
 
         static string Header(ConsumeResult<string, string> deadLetter, string key) =>
@@ -324,13 +324,11 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             "has windows of 00:01:00 every 00:01:00, with one Int64 for each Utf8, and would have windows of 00:02:00", other.Message,
             StringComparison.Ordinal);
 
-        await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("other-store"));
-        await WithTimeout(node.Client.Admin.DeleteTopicAsync($"forms-{from}-store-changelog"));
-        await RunAsync(topology => topology.Stream<string, string>(from).Count("store"));
+        await RunAsync(topology => topology.Stream<string, string>(from).Count("other"));
         var sum = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => RunAsync(topology => topology.Stream<string, long>(from).Reduce("store", (one, other) => one + other)));
+            () => RunAsync(topology => topology.Stream<string, long>(from).Reduce("other", (one, other) => one + other)));
         var keyed = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("store")));
+            () => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("other")));
         Assert.Contains($"has counts by the keys of {from}, and would have results", sum.Message, StringComparison.Ordinal);
         Assert.Contains("would have counts by the keys of forms-", keyed.Message, StringComparison.Ordinal);
 
@@ -375,7 +373,8 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     [Fact]
     public async Task A_global_table_is_filled_before_the_first_event_and_followed()
     {
-        var (orders, countries, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync(3), await node.NewTopicAsync());
+        var (orders, countries, to) =
+            (await node.NewTopicAsync(2), await node.NewTopicAsync(3, isCompacted: true), await node.NewTopicAsync());
         await using var producer = node.Client.CreateProducer<string, string>();
         await WithTimeout(producer.SendAsync(new(countries, "is", "Iceland")));
         await WithTimeout(producer.SendAsync(new(orders, "1", "is")));
@@ -421,14 +420,14 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     /// <summary>Another producer's open transaction blocks one of the inputs.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task Join_does_not_wait_forever_for_a_blocked_input()
+    public async Task Join_with_IdleAfter_does_not_wait_forever_for_a_blocked_input()
     {
         var (orders, payments, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());
         await using var other = node.Client.CreateProducer<string, string>(new() { TransactionalId = $"slow-{orders}" });
         await using var open = await WithTimeout(other.BeginTransactionAsync());
         await WithTimeout(other.SendAsync(new(payments, "k", "late")));
         await node.FillAsync(orders, 10);
-        var topology = new Topology($"waits-{orders}");
+        var topology = new Topology($"waits-{orders}").IdleAfter(TimeSpan.Zero);
         topology.Stream<string, string>(orders).LeftJoin(
             "joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.Zero), (order, payment) => order + payment).To(to);
         using var stop = new CancellationTokenSource();

@@ -31,7 +31,7 @@ public sealed class TableStateTests(StreamNode node) : IClassFixture<StreamNode>
     public async Task Row_survives_its_removal_from_the_topic(bool isExactlyOnce)
     {
         var topology = Join(await NewAsync());
-        if (isExactlyOnce) topology.ExactlyOnce();
+        if (!isExactlyOnce) topology.AtLeastOnce();
         await ProduceAsync("r:k=a@1 r:x=b@1 r:x=_@2 k=A@3");
         await RunAsync(topology, 1);
 
@@ -146,18 +146,19 @@ public sealed class TableStateTests(StreamNode node) : IClassFixture<StreamNode>
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
         builder.Services.AddSingleton(node.System).AddTopology(name, topology => topology.Stream<string, string>(_prefix + "e")
-            .KeyBy(e => e.Value, "keyed").LeftJoin(topology.GlobalTable<string, string>(Rows.Topic), e => e.Key, (e, _) => e).To(Output));
+            .KeyBy(e => e.Value, "keyed").LeftJoin(topology.Table<string, string>(Rows.Topic), (e, _) => e).To(Output));
         using var host = builder.Build();
 
+        await ProduceAsync("r:A=later@2");
         await host.StartAsync();
-        await _producer.SendAsync(new(_prefix + "e", "k", "A") { Headers = [spans.Header()] });
+        await _producer.SendAsync(new(_prefix + "e", "k", "A") { Headers = [spans.Header()], Timestamp = Script.At(1) });
         var (written, resumed) = (await spans.NamedAsync($"to {Output}"), await spans.NamedAsync($"process {name}-keyed-repartition"));
         await host.StopAsync();
 
         Assert.Equal((await spans.NamedAsync($"key by {name}-keyed-repartition")).SpanId, resumed.ParentSpanId);
         var traceParent = Assert.Single(Assert.Single(await node.ReadAsync<string, string>(Output)).Headers);
         Assert.Equal(written.Id, System.Text.Encoding.ASCII.GetString(traceParent.Value!));
-        Assert.Contains(log.Warnings, warning => warning.Contains("cleanup.policy=compact", StringComparison.Ordinal));
+        Assert.Contains(log.Warnings, warning => warning.Contains("Backdated()", StringComparison.Ordinal));
     }
 
     private async Task<Topology> NewAsync(int partitions = 1)

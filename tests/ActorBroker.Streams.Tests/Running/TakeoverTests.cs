@@ -26,7 +26,7 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         var options = new StreamOptions { TransactionTimeout = TimeSpan.FromMinutes(5) };
         var dying = node.NewSystem();
         var first = topology.RunAsync(dying, options with { CommitInterval = TimeSpan.FromHours(1) });
-        await node.FillAsync(from, 100, i => i % 2);
+        await node.FillAsync(from, 100, i => Murmur2.PartitionOf(System.Text.Encoding.UTF8.GetBytes($"{i}"), 2));
         await Eventually.TrueAsync(
             async () => (await WithTimeout(node.Client.Admin.OffsetsAsync([new TopicPartition(to, 0)], OffsetSpec.Latest))).Values
                 .Single().Offset.Value >= 100);
@@ -80,7 +80,7 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
     public async Task Newer_instance_fences_an_older_one_with_the_same_id(bool isExactlyOnce)
     {
         var (from, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
-        var topology = isExactlyOnce ? new Topology($"twice-{from}").ExactlyOnce() : new Topology($"twice-{from}");
+        var topology = isExactlyOnce ? new Topology($"twice-{from}").ExactlyOnce() : new Topology($"twice-{from}").AtLeastOnce();
         topology.Stream<string, string>(from).To(to);
         using var stop = new CancellationTokenSource();
         var older = topology.RunAsync(node.System, new StreamOptions { InstanceId = "one" }, stop.Token);

@@ -16,7 +16,7 @@ internal sealed class RunningTopology : IAsyncDisposable
     public async Task<string[]> ReadAsync(string topic, int count)
     {
         await UntilAsync(async () => (await _node.ReadAsync<byte[], byte[]>(topic)).Length >= count);
-        return await _node.ReadAsync(topic);
+        return [.. (await _node.ReadAsync<byte[], string>(topic)).Select(record => record.Value)];
     }
 
     public async Task UntilAsync(Func<Task<bool>> condition)

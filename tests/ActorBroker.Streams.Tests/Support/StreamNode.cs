@@ -50,10 +50,11 @@ public sealed class StreamNode : IAsyncLifetime
 
     public static Task WithTimeout(Task task) => task.WaitAsync(WaitTimeout);
 
-    public async Task<string> NewTopicAsync(int partitions = 1)
+    public async Task<string> NewTopicAsync(int partitions = 1, bool isCompacted = false)
     {
         var name = $"topic-{Interlocked.Increment(ref _topics)}";
-        await WithTimeout(Client.Admin.CreateTopicAsync(new NewTopic(name, partitions)));
+        var configs = isCompacted ? new Dictionary<string, string> { ["cleanup.policy"] = "compact" } : null;
+        await WithTimeout(Client.Admin.CreateTopicAsync(new NewTopic(name, partitions, Configs: configs)));
         return name;
     }
 

@@ -18,10 +18,7 @@ public sealed class HeldEventTests
         var table = topology.Stream<string, string>("r").KeyBy(row => row.Key, "rows").ToTable("table");
         topology.Stream<string, string>("e").LeftJoin(table, (e, row) => $"{e}+{row}").To("out");
         var subtopology = topology.Sources[^1].Subtopology.Merged;
-        var task = new StreamTask(topology, subtopology, 0, node => new MemoryTable(node.IsOrdered), _ => null!, () => 0)
-        {
-            Keys = new KeyCheck(topology, subtopology, 1, _ => { }),
-        };
+        var task = new StreamTask(topology, subtopology, 0, node => new MemoryTable(node.IsOrdered), _ => null!, () => 0);
         var clock = new IdleClock();
         task.WaitForSenders();
         task.Begin();

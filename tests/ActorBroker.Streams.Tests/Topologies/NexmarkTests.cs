@@ -57,7 +57,7 @@ public sealed class NexmarkTests(StreamNode node) : IClassFixture<StreamNode>
         await using var producer = node.Client.CreateProducer<long, string>();
         await Task.WhenAll(Bids.Select(bid => producer.SendAsync(new(NexmarkEvents.Bids, bid.Auction, JsonSerializer.Serialize(bid)))));
 
-        await using var running = new RunningTopology(node, Nexmark.Build(5, TimeSpan.FromMilliseconds(WindowMs)).ExactlyOnce());
+        await using var running = new RunningTopology(node, Nexmark.Build(5, TimeSpan.FromMilliseconds(WindowMs)).IdleAfter(default));
         await running.UntilAsync(async () => (await node.ReadAsync<long, long>(output)).Length >= expected.Length);
 
         Assert.Equal(expected, (await node.ReadAsync<long, long>(output)).Select(e => $"{e.Key} {e.Value}").Order());

@@ -89,8 +89,7 @@ public sealed class SampleTests
             .KeyBy(sale => sale.Value.City)
             .Window(Tumbling.Of(TimeSpan.FromMinutes(1)).Grace(TimeSpan.FromSeconds(10)))
             .Aggregate("sales-per-minute", 0m, (sum, sale) => sum + sale.Total, Emit.OnClose)
-            .To("sales")
-            .ExactlyOnce();
+            .To("sales");
 
         var driver = new TopologyDriver(topology);
         driver.Pipe("users", "ann", new User("Rome"));

@@ -49,17 +49,20 @@ public sealed class SilentErrorTests
     }
 
     [Fact]
-    public void Row_partitioned_with_a_different_hash_is_rejected()
+    public void Row_partitioned_with_a_different_hash_is_joined()
     {
         var topology = new Topology("t");
         topology.Stream<string, string>("orders").KeyBy(order => order.Value)
             .Join(topology.Table<string, string>("users"), (_, user) => user).To("out");
         var driver = new TopologyDriver(topology, partitions: 2);
 
-        var failures = Enumerable.Range(0, 2).Select(
-            partition => Record.Exception(() => driver.Pipe("users", "ann", "Rome", partition: partition))).OfType<StreamException>();
+        foreach (var partition in (int[])[0, 1])
+        {
+            driver.Pipe("users", "ann", $"Rome {partition}", partition: partition);
+            driver.Pipe("orders", "1", "ann");
+        }
 
-        Assert.Contains("partitioner=murmur2_random", Assert.Single(failures).Message, StringComparison.Ordinal);
+        Assert.Equal(["Rome 0", "Rome 1"], driver.Read<string, string>("out").Select(e => e.Value));
     }
 
     private static T Collect<T>(T seed, Func<T, T> add)
