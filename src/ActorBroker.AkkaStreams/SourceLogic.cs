@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Log;
 using Akka.Event;
