@@ -1,4 +1,3 @@
-using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client.DeadLetters;
