@@ -94,7 +94,6 @@ internal sealed class ApplicationSteps(ScriptContext run, FaultSteps faults)
         _settings = ConfigurationFactory.ParseString($$"""
             actorbroker.client.consumer {
               group-protocol = {{step.Text("protocol") ?? "consumer"}}
-              isolation-level = read-committed
               buffer-bytes = 64k
             }
             actorbroker.client.producer.batch-bytes = 16k
@@ -105,12 +104,9 @@ internal sealed class ApplicationSteps(ScriptContext run, FaultSteps faults)
         await run.Cluster.Admin.CreateTopicAsync(new NewTopic(ApplicationModel.Output, 1, run.Cluster.Replicas));
         if (model.Way.IsShared())
         {
-            await run.Cluster.Admin.AlterGroupConfigsAsync(ApplicationModel.Group, new Dictionary<string, string>
-            {
-                [ShareSettingNames.OffsetReset] = "earliest",
-                [ShareSettingNames.DeliveryLimit] = "10",
-                [ShareSettingNames.IsolationLevel] = "read_committed",
-            });
+            // This model knows no dead letters, so no job may use up its deliveries.
+            await run.Cluster.Admin.AlterGroupConfigsAsync(
+                ApplicationModel.Group, new Dictionary<string, string> { [ShareSettingNames.DeliveryLimit] = "10" });
         }
 
         var way = model.Way == WayToConsume.Projection ? WayToProduce.Journal : step.Choice<WayToProduce>("produce");

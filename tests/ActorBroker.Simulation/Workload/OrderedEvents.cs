@@ -65,7 +65,9 @@ internal sealed class OrderedEvents(VirtualWorld world, BrokerClient client, int
     {
         try
         {
-            await ReadAsync(client.CreateConsumer<string, string>(), null, _history.NewReader());
+            // As Kafka's Java consumer does by default, so that both limits of a fetch are tested.
+            var options = new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadUncommitted };
+            await ReadAsync(client.CreateConsumer(options), null, _history.NewReader());
         }
         catch (BrokerException failure)
         {
