@@ -1,3 +1,4 @@
+using ActorBroker.Simulation.Generators;
 using Xunit.Abstractions;
 using static ActorBroker.Simulation.SimulationProcess;
 
@@ -7,14 +8,16 @@ namespace ActorBroker.Simulation;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class GeneratedTests(ITestOutputHelper output)
 {
+    private static readonly string Recipes = $"--scenario defaults --runs {ApplicationGenerator.RecipeSeeds}";
+
     /// <summary>Two processes of about equal length, because each new one spends its first seconds in the JIT compiler.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Gate)]
     public Task The_fixed_seeds_and_the_stored_scripts_have_no_new_failure() => Task.WhenAll(
         CheckAsync("--scenario settings", "--scenario undo --runs 6", "--script Scripts/regressions.txt",
-            "--script Scripts/expected-failures.txt", "--scenario erase --runs 4"),
+            "--script Scripts/expected-failures.txt", "--scenario erase --runs 4", $"{Recipes} --part 1/2"),
         CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3",
-            "--scenario applications --runs 40"));
+            "--scenario applications --runs 40", $"{Recipes} --part 2/2"));
 
     [Fact]
     public Task No_change_of_a_file_has_a_new_failure() =>
@@ -33,12 +36,19 @@ public sealed class GeneratedTests(ITestOutputHelper output)
     public Task More_applications_survive_their_days() => CheckAsync("--scenario applications --seed 41 --runs 200");
 
     [Fact]
+    public Task Recipes_are_right_through_several_incidents() =>
+        CheckAsync($"--scenario defaults --seed {ApplicationGenerator.RecipeSeeds + 1} --runs 154");
+
+    [Fact]
     public Task More_swarm_seeds_have_no_new_failure() => CheckAsync("--scenario swarm --seed 21 --runs 60");
 
     [Fact]
     public async Task A_generated_script_gives_the_same_run_in_every_process()
     {
-        string[] runs = ["--scenario settings --part 1/8", "--scenario swarm --runs 4", "--scenario applications --runs 20"];
+        string[] runs =
+        [
+            "--scenario settings --part 1/8", "--scenario swarm --runs 4", "--scenario applications --runs 20", $"{Recipes} --part 1/6",
+        ];
 
         Assert.Equal((await RunAsync(output, runs)).Lines, (await RunAsync(output, runs)).Lines);
     }
