@@ -28,7 +28,7 @@ return args switch
 {
     ["native", .. var rest] => await NativeBenchmark.RunAsync(rest),
     ["core", .. var rest] => await CoreBenchmark.RunAsync(rest),
-    ["share-groups"] => await ShareBenchmark.RunAsync(),
+    ["share-groups", .. var rest] => await ShareBenchmark.RunAsync(rest),
     ["transactions"] => await TransactionBenchmark.RunAsync(),
     ["streams-member"] => await StandbyBenchmark.RunMemberAsync(),
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
@@ -85,14 +85,14 @@ static int Usage()
           table [--megabytes N]
           table-commits PYTHON
           tiering PART
-          share-groups
+          share-groups [--rounds N]
           librdkafka [--nodes 1|3] [--runs N]
           transactions
           repair [--megabytes N]
           trash [--megabytes N | --topics N [--before FOLDER]]
           delays [--waiting N] [--rate N]
-          streams [--only copy|count|count-once|count-disk|streamiz]
-          committing [--before FOLDER]
+          streams [--only latency|copy|count|count-partitioned|count-disk|count-uncached|streamiz] [--rounds N]
+          committing [--only rates] [--rounds N] [--before FOLDER]
           nexmark [--events N]
           standby [--gigabytes N]
           idle

@@ -16,7 +16,15 @@ internal static class ShareBenchmark
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(3);
 
-    public static async Task<int> RunAsync()
+    private static readonly Dictionary<string, string> OldDefaults = new()
+    {
+        [ShareSettingNames.OffsetReset] = "earliest",    // it was the end, where a drain finds nothing
+        [ShareSettingNames.IsolationLevel] = "read_uncommitted",
+        [ShareSettingNames.Backoff] = "0",
+        [ShareSettingNames.DeadLetterCopy] = "false",
+    };
+
+    public static async Task<int> RunAsync(string[] args)
     {
         var (node, words) = await Peer.StartAsync("node-peer");
         using var system = ActorSystem.Create("bench", ConfigurationFactory.ParseString($$"""
@@ -25,12 +33,17 @@ internal static class ShareBenchmark
             """));
         var client = BrokerClient.Get(system);
         await FillAsync(client);
-        foreach (var (run, ordering) in "none none key".Split(' ').Index())
+        foreach (var ordering in (string[])["none", "key"])
         {
+            Dictionary<string, string> settings = ordering == "none" ? [] : new() { [ShareSettingNames.Ordering] = ordering };
+            await new Comparison(Rounds: 7, WarmUps: 1).With(args).RunAsync(
+                $"ordering {ordering}",
+                (Comparison.Defaults, () => DrainAsync(client, settings)),
+                (Comparison.OldDefaults, () => DrainAsync(client, new(settings.Concat(OldDefaults)))));
             var (nodeTime, ownTime) = (node.TotalProcessorTime, Environment.CpuUsage.TotalTime);
-            var rate = await DrainAsync(client, await OptionsAsync(client, $"drain-{run}", ordering, 2000));
+            await DrainAsync(client, settings);
             node.Refresh();
-            Console.WriteLine($"ordering {ordering}: {rate:N0} acknowledged records/s, node at {node.WorkingSet64 >> 20} MB; CPU per "
+            Console.WriteLine($"ordering {ordering}, defaults: node at {node.WorkingSet64 >> 20} MB; CPU per "
                 + $"record: node {(node.TotalProcessorTime - nodeTime).TotalMicroseconds / Records:0.00} µs, "
                 + $"client {(Environment.CpuUsage.TotalTime - ownTime).TotalMicroseconds / Records:0.00} µs");
         }
@@ -54,19 +67,13 @@ internal static class ShareBenchmark
         }
     }
 
-    private static async Task<ShareConsumerOptions<int, byte[]>> OptionsAsync(
-        BrokerClient client, string group, string ordering, int maxUnacked)
-    {
-        await client.Admin.AlterGroupConfigsAsync(group, new Dictionary<string, string>
-        {
-            [ShareSettingNames.OffsetReset] = "earliest",
-            [ShareSettingNames.Ordering] = ordering,
-        });
-        return new ShareConsumerOptions<int, byte[]> { GroupId = group, Topics = [Topic], MaxUnacked = maxUnacked };
-    }
+    private static ShareConsumerOptions<int, byte[]> NewGroup(int maxUnacked) =>
+        new() { GroupId = $"{Guid.NewGuid()}", Topics = [Topic], MaxUnacked = maxUnacked };
 
-    private static async Task<double> DrainAsync(BrokerClient client, ShareConsumerOptions<int, byte[]> options)
+    private static async Task<double> DrainAsync(BrokerClient client, Dictionary<string, string> settings)
     {
+        var options = NewGroup(maxUnacked: 2000);
+        if (settings.Count > 0) await client.Admin.AlterGroupConfigsAsync(options.GroupId, settings);
         var watch = Stopwatch.StartNew();
         await using var consumer = client.CreateShareConsumer(options);
         for (var i = 0; i < Records; i++)
@@ -81,7 +88,7 @@ internal static class ShareBenchmark
     /// <summary>Workers are threads, because the runtime's timers are too coarse for 10 ms.</summary>
     private static async Task WorkAsync(BrokerClient client, int members, int maxUnacked)
     {
-        var options = await OptionsAsync(client, $"work-{members}-{maxUnacked}", "none", maxUnacked);
+        var options = NewGroup(maxUnacked);
         var consumers = Enumerable.Range(0, members).Select(_ => client.CreateShareConsumer(options)).ToArray();
         var (watch, done) = (Stopwatch.StartNew(), 0);
         await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Factory.StartNew(

@@ -13,31 +13,29 @@ namespace ActorBroker.Benchmarks.Streams;
 internal static class CommittingBenchmark
 {
     private const string Topic = "orders";
-    private const int Records = 3_000_000, Partitions = 4, Bytes = 100, WarmUps = 2, Runs = 11;
+    private const int Records = 3_000_000, Partitions = 4, Bytes = 100;
 
     /// <param name="args"><c>--before FOLDER</c> also runs the stream with the client libraries in that folder.</param>
     public static async Task<int> RunAsync(string[] args)
     {
         var (node, words) = await Peer.StartAsync("node-peer");
         await FillAsync(words[0]);
-        Dictionary<string, Func<string, Task<double>>> ways = new() { ["strict"] = StrictAsync };
-        if (args is ["--before", var folder]) ways["before"] = EarlierLibraries.Load(Path.GetFullPath(folder));
-        var rates = ways.Keys.ToDictionary(name => name, _ => new List<double>());
-        for (var run = -WarmUps; run < Runs; run++)
+        List<(string, Func<Task<double>>)> ways =
+        [
+            (Comparison.Defaults, () => DefaultRateAsync(words[0])),
+            (Comparison.OldDefaults, () => RateAsync(words[0], NewGroup() with { IsolationLevel = IsolationLevel.ReadUncommitted })),
+        ];
+        if (Comparison.Option(args, "--before") is { } folder)
         {
-            foreach (var (name, measure) in run % 2 == 0 ? ways : ways.Reverse())
-            {
-                var rate = await measure(words[0]);
-                if (run >= 0) rates[name].Add(rate);
-            }
+            var earlier = EarlierLibraries.Load(Path.GetFullPath(folder));
+            ways.Add(("before", () => earlier(words[0])));
         }
 
-        foreach (var (name, all) in rates)
+        await new Comparison(Rounds: 11, WarmUps: 2).With(args).RunAsync("committing", [.. ways]);
+        if (Comparison.Option(args, "--only") == "rates")
         {
-            var ratio = rates.TryGetValue("before", out var before)
-                ? $"; {Median([.. all.Zip(before, (now, then) => now / then)]):0.00} of before"
-                : "";
-            Console.WriteLine($"  {name}: median {Median(all):N0} records/s, from {all.Min():N0} to {all.Max():N0}{ratio}");
+            await Peer.StopAsync(node);
+            return 0;
         }
 
         await MeasureStuckRecordAsync(words[0]);
@@ -46,10 +44,7 @@ internal static class CommittingBenchmark
     }
 
     /// <summary>Uses only what release 1.5.0 has.</summary>
-    private static Task<double> StrictAsync(string bootstrap) =>
-        RateAsync(bootstrap, (client, options) => client.StrictCommittableSource(options, Topic));
-
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
+    private static Task<double> DefaultRateAsync(string bootstrap) => RateAsync(bootstrap, NewGroup());
 
     private static ActorSystem Connect(string bootstrap) =>
         ActorSystem.Create("bench", $"akka.loglevel = ERROR\nactorbroker.client.contact-points = [\"{bootstrap}\"]");
@@ -69,12 +64,11 @@ internal static class CommittingBenchmark
     }
 
     /// <summary>From the first record until the last is committed.</summary>
-    private static async Task<double> RateAsync(
-        string bootstrap, Func<BrokerClient, ConsumerOptions<byte[], byte[]>, Source<Committable<byte[], byte[]>, SourceControl>> open)
+    private static async Task<double> RateAsync(string bootstrap, ConsumerOptions<byte[], byte[]> options)
     {
         using var system = Connect(bootstrap);
         var (client, watch) = (BrokerClient.Get(system), new Stopwatch());
-        await open(client, NewGroup()).Take(Records)
+        await client.StrictCommittableSource(options, Topic).Take(Records)
             .Select(each =>
             {
                 watch.Start();
@@ -125,7 +119,7 @@ internal static class CommittingBenchmark
     {
         public static Func<string, Task<double>> Load(string folder) => new EarlierLibraries(folder)
             .LoadFromAssemblyPath(typeof(CommittingBenchmark).Assembly.Location).GetType(typeof(CommittingBenchmark).FullName!)!
-            .GetMethod(nameof(StrictAsync), BindingFlags.NonPublic | BindingFlags.Static)!
+            .GetMethod(nameof(DefaultRateAsync), BindingFlags.NonPublic | BindingFlags.Static)!
             .CreateDelegate<Func<string, Task<double>>>();
 
         protected override Assembly? Load(AssemblyName name) => name.Name!.StartsWith("ActorBroker.", StringComparison.Ordinal)

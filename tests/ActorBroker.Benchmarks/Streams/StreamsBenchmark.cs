@@ -10,8 +10,8 @@ using Streamiz.Kafka.Net.Table;
 
 namespace ActorBroker.Benchmarks.Streams;
 
-/// <summary>The throughput of topologies on a backlog: copying a topic, and counting by key with a changelog, compared with Streamiz in the
-/// same run. The node runs in a separate process.</summary>
+/// <summary>The throughput of topologies on a backlog: copying a topic, and counting by key with a changelog, compared with the old
+/// defaults and with Streamiz in the same run. The node runs in a separate process.</summary>
 /// <remarks>The first half of the records is a warm-up, because the JIT compiler takes a core for seconds.</remarks>
 internal static class StreamsBenchmark
 {
@@ -19,9 +19,12 @@ internal static class StreamsBenchmark
     private const int Keys = 1_000_000;
     private const int Bytes = 100;
 
+    /// <summary>The same records in one partition, and in four. Only there does a topology have to check each key's partition.</summary>
+    private const string Input = "in", PartitionedInput = "in-4";
+
     public static async Task<int> RunAsync(string[] args)
     {
-        var only = args is ["--only", var name] ? name : null;
+        var only = Comparison.Option(args, "--only");
         var (node, words) = await Peer.StartAsync("node-peer");
         using var system = ActorSystem.Create("bench", ConfigurationFactory.ParseString($$"""
             akka.loglevel = WARNING
@@ -40,29 +43,25 @@ internal static class StreamsBenchmark
             return 0;
         }
 
-        await FillAsync(client);
+        await FillAsync(client, Input, partitions: 1);
+        await FillAsync(client, PartitionedInput, partitions: 4);
         var folder = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
-        foreach (var (what, run) in ((string, Func<Task>)[])
+        var comparison = new Comparison(Rounds: 5, WarmUps: 1).With(args);
+        foreach (var (what, run) in ((string, Func<string, Task>)[])
         [
-            ("copy", () =>
-                RunAsync(system, "copy", topology => topology.Stream<byte[], byte[]>("in").Where(e => e.Value.Length > 0).To("out"))),
-            ("count", () => RunAsync(system, "count", topology => topology.Stream<int, byte[]>("in").Count("counted"))),
-            ("count-once", () =>
-                RunAsync(system, "count-once", topology => topology.ExactlyOnce().Stream<int, byte[]>("in").Count("counted"))),
-            ("count-disk", () =>
-                RunAsync(
-                    system, "count-disk", topology => topology.Stream<int, byte[]>("in").Count("counted"),
-                    new() { StateFolder = Path.Combine(folder, "cached") })),
-            ("count-uncached", () =>
-                RunAsync(
-                    system, "count-uncached", topology => topology.Stream<int, byte[]>("in").Count("counted"),
-                    new() { StateFolder = Path.Combine(folder, "uncached"), StateCacheBytes = 0 })),
-            ("streamiz", () => StreamizAsync(client, words[0], folder)),
+            ("copy", job => CompareAsync(job, topology =>
+                topology.Stream<byte[], byte[]>(Input).Where(e => e.Value.Length > 0).To($"{topology.Name}-out"))),
+            ("count", job => CompareAsync(job, Count)),
+            ("count-partitioned", job => CompareAsync(job, topology => topology.Stream<int, byte[]>(PartitionedInput).Count("counted"))),
+            ("count-disk", job => CompareAsync(job, Count, new() { StateFolder = Path.Combine(folder, "cached") })),
+            ("count-uncached", job =>
+                RateAsync(system, job, Count, new() { StateFolder = Path.Combine(folder, "uncached"), StateCacheBytes = 0 })),
+            ("streamiz", job => MeasureAsync(client, job, job, () => StreamizAsync(client, words[0], folder))),
         ])
         {
             if (only is null || only.Split(',').Contains(what))
             {
-                await MeasureAsync(client, what, run);
+                await run(what);
             }
         }
 
@@ -70,6 +69,14 @@ internal static class StreamsBenchmark
         await system.Terminate();
         await Peer.StopAsync(node);
         return 0;
+
+        static void Count(Topology topology) => topology.Stream<int, byte[]>(Input).Count("counted");
+
+        Task CompareAsync(string job, Action<Topology> build, StreamOptions? options = null) => comparison.RunAsync(
+            job,
+            (Comparison.Defaults, () => RateAsync(system, $"{job}, {Comparison.Defaults}", build, options)),
+            (Comparison.OldDefaults, () => RateAsync(system, $"{job}, {Comparison.OldDefaults}",
+                topology => build(topology.AtLeastOnce().IdleAfter(TimeSpan.Zero).AssumeCoPartitioned()), options)));
     }
 
     /// <summary>The latency that a topology adds between its input topic and its output topic.</summary>
@@ -118,15 +125,14 @@ internal static class StreamsBenchmark
         }
     }
 
-    private static async Task FillAsync(BrokerClient client)
+    private static async Task FillAsync(BrokerClient client, string topic, int partitions)
     {
-        await client.Admin.CreateTopicAsync(new NewTopic("in", 1));
-        await client.Admin.CreateTopicAsync(new NewTopic("out", 1));
+        await client.Admin.CreateTopicAsync(new NewTopic(topic, partitions));
         await using var producer = client.CreateProducer<int, byte[]>();
         var (value, last) = (new byte[Bytes], new Queue<Task>());
         for (var i = 0; i < Records; i++)
         {
-            last.Enqueue(producer.SendAsync(new("in", (int)(i * 7919L % Keys), value)));
+            last.Enqueue(producer.SendAsync(new(topic, (int)(i * 7919L % Keys), value)));
             if (last.Count > 50_000)
             {
                 await last.Dequeue();
@@ -136,7 +142,7 @@ internal static class StreamsBenchmark
         await Task.WhenAll(last);
     }
 
-    private static async Task MeasureAsync(BrokerClient client, string group, Func<Task> run)
+    private static async Task<double> MeasureAsync(BrokerClient client, string job, string group, Func<Task> run)
     {
         using var process = Process.GetCurrentProcess();
         var running = run();
@@ -145,19 +151,32 @@ internal static class StreamsBenchmark
         await ReachAsync(client, group, Records, running);
         process.Refresh();
         var (time, used) = (watch.Elapsed.TotalSeconds, (process.TotalProcessorTime - cpu).TotalSeconds);
-        Console.WriteLine($"  {group}: {(Records - first) / time:N0} records/s, {(Records - first) / used:N0} for each second of one core");
+        Console.WriteLine($"  {job}: {(Records - first) / time:N0} records/s, {(Records - first) / used:N0} for each second of one core");
         await running;
+        return (Records - first) / time;
     }
 
-    private static async Task RunAsync(ActorSystem system, string name, Action<Topology> build, StreamOptions? options = null)
+    /// <summary>Runs a new topology, and deletes what it has written.</summary>
+    private static async Task<double> RateAsync(ActorSystem system, string job, Action<Topology> build, StreamOptions? options)
     {
-        var topology = new Topology(name);
+        var (client, topology) = (BrokerClient.Get(system), new Topology($"run-{Guid.NewGuid():N}"));
         build(topology);
-        using var stop = new CancellationTokenSource();
-        var running = topology.RunAsync(system, options, stop.Token);
-        await ReachAsync(BrokerClient.Get(system), name, Records, running);
-        await stop.CancelAsync();
-        await running;
+        await client.Admin.CreateTopicAsync(new NewTopic($"{topology.Name}-out", 1));
+        var rate = await MeasureAsync(client, job, topology.Name, async () =>
+        {
+            using var stop = new CancellationTokenSource();
+            var running = topology.RunAsync(system, options, stop.Token);
+            await ReachAsync(client, topology.Name, Records, running);
+            await stop.CancelAsync();
+            await running;
+        });
+        foreach (var topic in await client.Admin.ListTopicsAsync())
+        {
+            if (topic.Name.StartsWith(topology.Name, StringComparison.Ordinal)) await client.Admin.DeleteTopicAsync(topic.Name);
+        }
+
+        if (options?.StateFolder is { } folder) Directory.Delete(folder, recursive: true);
+        return rate;
     }
 
     private static async Task StreamizAsync(BrokerClient client, string bootstrap, string folder)
@@ -171,7 +190,7 @@ internal static class StreamsBenchmark
             CommitIntervalMs = 1000,    // its progress is measured by its commits
         };
         var builder = new StreamBuilder();
-        builder.Stream<int, byte[]>("in").GroupByKey().Count(InMemory.As<int, long>("counted"));
+        builder.Stream<int, byte[]>(Input).GroupByKey().Count(InMemory.As<int, long>("counted"));
         var streams = new KafkaStream(builder.Build(), config);
         await streams.StartAsync();
         var broken = new TaskCompletionSource();
@@ -187,14 +206,15 @@ internal static class StreamsBenchmark
     }
 
     /// <summary>Waits until the group has committed this many records.</summary>
-    /// <returns>The committed offset at that moment.</returns>
+    /// <returns>The number at that moment.</returns>
     private static async Task<long> ReachAsync(BrokerClient client, string group, int records, Task running)
     {
         using var ticker = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (!running.IsCompleted && await ticker.WaitForNextTickAsync())
         {
             var committed = await client.Admin.GroupOffsetsAsync(group);
-            if (committed.Values.Select(offset => offset.Offset.Value).DefaultIfEmpty().Max() is var reached && reached >= records)
+            var reached = committed.Where(each => each.Key.Topic is Input or PartitionedInput).Sum(each => each.Value.Offset.Value);
+            if (reached >= records)
             {
                 return reached;
             }
