@@ -83,6 +83,9 @@ public sealed partial class Topology
 
     internal bool IsExactlyOnce => _isExactlyOnce ?? Stores.Count > 0;
 
+    /// <inheritdoc cref="StartNewStoresEmpty"/>
+    internal bool StartsNewStoresEmpty { get; private set; }
+
     internal string? DeadLetterTopic { get; private set; }
 
     /// <summary>See <see cref="IdleAfter"/>; null if it was not called.</summary>
@@ -139,6 +142,14 @@ public sealed partial class Topology
     public Topology AssumeCoPartitioned()
     {
         _assumesCoPartitioned = true;
+        return this;
+    }
+
+    /// <summary>Accepts a new or renamed store in a topology that has run before. The store lacks the events that were read until
+    /// then.</summary>
+    public Topology StartNewStoresEmpty()
+    {
+        StartsNewStoresEmpty = true;
         return this;
     }
 

@@ -18,10 +18,17 @@ internal sealed class StateCheck(
 
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
 
-    /// <param name="listed">The internal topics of earlier runs.</param>
-    /// <exception cref="InvalidOperationException">The state has no offsets, or keys in the wrong partition.</exception>
-    public async Task RunAsync(string[] listed, CancellationToken ct)
+    /// <param name="listed">The internal topics of earlier runs; null if none has listed them.</param>
+    /// <exception cref="InvalidOperationException">The state has no offsets, has keys in the wrong partition, or would miss
+    /// records.</exception>
+    public async Task RunAsync(string[]? listed, CancellationToken ct)
     {
+        foreach (var topic in (listed ?? []).Where(topic => topic.EndsWith("-repartition", StringComparison.Ordinal))
+            .Except(topology.Sources.Select(source => source.Topic)))
+        {
+            await RequireDrainedAsync(topic, ct).ConfigureAwait(false);
+        }
+
         if (topology.Stores.Count == 0)
         {
             return;
@@ -34,7 +41,12 @@ internal sealed class StateCheck(
             return;
         }
 
-        foreach (var moved in topology.Sources.Where(source => source.MovedFrom is not null && !listed.Contains(source.Topic)))
+        if (listed is not null && !topology.StartsNewStoresEmpty)
+        {
+            RequireNoNewStore(listed, [.. offsets.Where(each => each.Value > Offset.Zero).Select(each => each.Key.Topic)]);
+        }
+
+        foreach (var moved in topology.Sources.Where(source => source.MovedFrom is not null && listed?.Contains(source.Topic) != true))
         {
             if (await HasMisplacedStateAsync(moved, offsets, ct).ConfigureAwait(false))
             {
@@ -43,6 +55,45 @@ internal sealed class StateCheck(
                         + "murmur2 partition. Such records are now moved there, and would not find that state. If all its inputs have the "
                         + $"same partitioner, call {nameof(Topology.AssumeCoPartitioned)}() to keep it. {TopicPlan.StartOver(topology)}");
             }
+        }
+    }
+
+    /// <summary>A table that reads a topic is completed from it, by the <see cref="TableSeeder"/>.</summary>
+    /// <param name="read">The inputs from which records were consumed.</param>
+    private void RequireNoNewStore(string[] listed, HashSet<string> read)
+    {
+        if (topology.Stores.Except(topology.StoresForMoves).FirstOrDefault(
+            store => store.SourceTopic is null && !listed.Contains(store.Topic) && HasRead(store.Subtopology.Merged, [])) is { } added)
+        {
+            throw new InvalidOperationException(
+                $"Store '{added.Name}' of topology {topology.Name} is new, and would lack the events that earlier runs have read. "
+                    + $"{TopicPlan.StartOver(topology)} To do without them, call {nameof(Topology.StartNewStoresEmpty)}().");
+        }
+
+        bool HasRead(Subtopology subtopology, HashSet<Subtopology> visited) => visited.Add(subtopology) && topology.Sources.Exists(source =>
+            source.Subtopology.Merged == subtopology
+                && (source.WrittenBy is { } upstream ? HasRead(upstream.Merged, visited) : read.Contains(source.Topic)));
+    }
+
+    /// <param name="topic">A repartition topic that the topology no longer reads.</param>
+    private async Task RequireDrainedAsync(string topic, CancellationToken ct)
+    {
+        if (await client.Admin.FindTopicAsync(topic, ct).ConfigureAwait(false) is not { } found)
+        {
+            return;
+        }
+
+        TopicPartition[] all = [.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))];
+        var read = await client.Admin.GroupOffsetsAsync(topology.Name, all, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync(all, CommittedEnd, ct: ct).ConfigureAwait(false);
+        var unread = all.Select(partition => new TopicPartitionStart(
+            partition, read.TryGetValue(partition, out var next) ? Start.At(next.Offset) : Start.Earliest)
+        { End = ends[partition].Offset });
+        if (await BoundedReader.ReadAsync(client, [.. unread], ct).AnyAsync(ct).ConfigureAwait(false))
+        {
+            throw new InvalidOperationException(
+                $"Topology {topology.Name} no longer reads '{topic}', which has unprocessed records. Give the KeyBy or GroupBy its earlier "
+                    + $"name, or run the earlier version until it has no lag. To drop them, run `actorbroker topics delete {topic}`.");
         }
     }
 

@@ -32,15 +32,16 @@ internal static class StoreFormats
     }
 
     /// <param name="topics">The stores' topics.</param>
+    /// <returns>The formats to record, or null if they are unchanged.</returns>
     /// <exception cref="InvalidOperationException">A store's format has changed.</exception>
-    public static async Task CheckAsync(
+    public static async Task<Dictionary<string, StoreFormat>?> CheckAsync(
         Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, CancellationToken ct)
     {
         var current = topology.Stores.Where(store => store.SourceTopic is null)
             .ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin));
         if (current.Count == 0)
         {
-            return;
+            return null;
         }
 
         var before = await ReadAsync(client, topology.MetadataTopic, ct).ConfigureAwait(false);
@@ -56,12 +57,19 @@ internal static class StoreFormats
             throw new InvalidOperationException($"{string.Join(' ', refusals)} {TopicPlan.StartOver(topology)}");
         }
 
-        if (current.Any(
-            store => !before.TryGetValue(store.Key, out var old) || JsonSerializer.Serialize(old) != JsonSerializer.Serialize(store.Value)))
+        var hasChanged = current.Any(
+            store => !before.TryGetValue(store.Key, out var old) || JsonSerializer.Serialize(old) != JsonSerializer.Serialize(store.Value));
+        return hasChanged ? before.Where(store => !current.ContainsKey(store.Key)).Concat(current).ToDictionary() : null;
+    }
+
+    /// <summary>Call it once nothing can refuse the run any more.</summary>
+    public static async Task RecordAsync(
+        Topology topology, BrokerClient client, Dictionary<string, StoreFormat>? formats, CancellationToken ct)
+    {
+        if (formats is not null)
         {
             await using var producer = client.CreateProducer(new ProducerOptions<string, string> { IsTraced = false });
-            var all = before.Where(store => !current.ContainsKey(store.Key)).Concat(current).ToDictionary();
-            await producer.SendAsync(new(topology.MetadataTopic, Key, JsonSerializer.Serialize(all)), ct).ConfigureAwait(false);
+            await producer.SendAsync(new(topology.MetadataTopic, Key, JsonSerializer.Serialize(formats)), ct).ConfigureAwait(false);
         }
     }
 

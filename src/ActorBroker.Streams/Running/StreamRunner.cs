@@ -24,9 +24,10 @@ internal static class StreamRunner
             await StoreFormats.RequireChangelogsAsync(topology, client, ct).ConfigureAwait(false);
             var topics = await plan.ApplyAsync(client.Admin, ct).ConfigureAwait(false);
             await TopicRetention.EnsureAsync(topology, client.Admin, ct).ConfigureAwait(false);
-            await StoreFormats.CheckAsync(topology, client, topics, ct).ConfigureAwait(false);
+            var formats = await StoreFormats.CheckAsync(topology, client, topics, ct).ConfigureAwait(false);
             var listed = await TopicList.ReadAsync(topology, client, ct).ConfigureAwait(false);
-            await new StateCheck(topology, client, topics, options).RunAsync(listed ?? [], ct).ConfigureAwait(false);
+            await new StateCheck(topology, client, topics, options).RunAsync(listed, ct).ConfigureAwait(false);
+            await StoreFormats.RecordAsync(topology, client, formats, ct).ConfigureAwait(false);
             await TopicList.RecordAsync(topology, client, listed, ct).ConfigureAwait(false);
 
             await using var stores = options.Stores is null

@@ -111,6 +111,40 @@ public sealed class DefaultsTests(StreamNode node) : IClassFixture<StreamNode>, 
     }
 
     [Fact]
+    public async Task Renamed_store_is_refused_unless_it_may_start_empty()
+    {
+        await NewAsync();
+        await SendAsync(_in, [("k", 0)]);
+        await RunAsync(Counts(), read: 1);
+        await SendAsync(_in, [("k", 1)]);
+
+        Assert.Contains("Store 'renamed' of", await RefusalAsync(Counts("renamed")), StringComparison.Ordinal);
+
+        Assert.Equal(["1", "1"], await RunAsync(Counts("renamed").StartNewStoresEmpty(), read: 2));
+    }
+
+    [Fact]
+    public async Task Repartition_topic_is_not_abandoned_with_unread_records()
+    {
+        await NewAsync();
+        await SendAsync(_in, [("k", 0)]);
+        await Assert.ThrowsAsync<StreamException>(() => WithTimeout(Build("old", _ => throw new FormatException()).RunAsync(node.System)));
+
+        Assert.Contains($"no longer reads '{Name}-old-repartition'", await RefusalAsync(Build("new", _ => "")), StringComparison.Ordinal);
+
+        await using (var running = new RunningTopology(node, Build("old", _ => "drained")))
+        {
+            await running.ReadAsync(_out, 1);
+        }
+
+        await SendAsync(_in, [("k", 1)]);
+        Assert.Equal("drained", (await RunAsync(Build("new", _ => ""), read: 2))[0]);
+
+        Topology Build(string name, Func<Event<string, string>, string> select) =>
+            new Topology(Name).Stream<string, string>(_in).KeyBy(e => e.Value, name).Select(select).To(_out);
+    }
+
+    [Fact]
     public async Task Table_that_cannot_be_rebuilt_from_its_topic_is_refused()
     {
         var topology = (await NewAsync()).Table<string, string>(_in).To(_out);
@@ -305,8 +339,8 @@ public sealed class DefaultsTests(StreamNode node) : IClassFixture<StreamNode>, 
         return new Topology(Name);
     }
 
-    private Topology Counts() =>
-        new Topology(Name).Stream<string, string>(_in).Count("counted").ToStream().Select(count => $"{count.Value}").To(_out);
+    private Topology Counts(string store = "counted") =>
+        new Topology(Name).Stream<string, string>(_in).Count(store).ToStream().Select(count => $"{count.Value}").To(_out);
 
     private Topology Windows(EventStream<string, string> events) =>
         events.Window(Tumbling.Of(Second)).Count("windows").Select(count => $"{count.Value}").To(_out);
