@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Streams.Running;
 

@@ -346,8 +346,8 @@ public sealed class DefaultsTests(StreamNode node) : IClassFixture<StreamNode>, 
         events.Window(Tumbling.Of(Second)).Count("windows").Select(count => $"{count.Value}").To(_out);
 
     /// <param name="isCrc">Whether to partition as librdkafka does by default.</param>
-    private Task SendAsync(string topic, IEnumerable<(string Key, int Second)> events, bool isCrc = false) => WithTimeout(Task.WhenAll(
-        events.Select(e => _producer.SendAsync(new(topic, e.Key, $"{e.Second}")
+    private async Task SendAsync(string topic, IEnumerable<(string Key, int Second)> events, bool isCrc = false) =>
+        await WithTimeout(Task.WhenAll(events.Select(e => _producer.SendAsync(new(topic, e.Key, $"{e.Second}")
         {
             Timestamp = Start.AddSeconds(e.Second),
             Partition = isCrc ? (int)(Crc32.HashToUInt32(Encoding.UTF8.GetBytes(e.Key)) % _partitions) : null,

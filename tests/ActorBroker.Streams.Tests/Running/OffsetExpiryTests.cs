@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.Tests.Support;
-using ActorBroker.Testing;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Streams.Tests.Running;
