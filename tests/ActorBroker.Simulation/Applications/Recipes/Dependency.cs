@@ -18,10 +18,12 @@ internal sealed class Dependency(VirtualWorld world)
     /// <summary>The next call fails, and its neighbours succeed.</summary>
     public void FailOnce() => _failuresPlanned++;
 
-    /// <param name="clock">That of the caller's process, so that a call ends with it.</param>
-    public async Task CallAsync(string order, TimeProvider clock)
+    /// <param name="caller">A call ends with its process.</param>
+    public async Task CallAsync(string order, Machine caller)
     {
-        await Task.Delay(world.UpTo(WorkMax), clock);
+        var worked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        world.After(world.UpTo(WorkMax), caller, worked.SetResult);
+        await worked.Task;
         Call(order);
     }
 

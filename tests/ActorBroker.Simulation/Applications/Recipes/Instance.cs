@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.World;
 using ActorBroker.Streams;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -16,6 +17,8 @@ internal sealed class Instance(ScriptContext run, RecipeModel model, Host host, 
 
     private static readonly ConsumerOptions<string, string> Options = new() { GroupId = Group };
     private static readonly ShareConsumerOptions<string, string> QueueOptions = new() { GroupId = Group, Topics = [Shop.Orders] };
+
+    private readonly Machine _machine = host.Machine!;
 
     protected override Task RunProgramAsync(CancellationToken stop) => model.Recipe switch
     {
@@ -55,7 +58,7 @@ internal sealed class Instance(ScriptContext run, RecipeModel model, Host host, 
 
     private Guid NewId() => new(Run.World.Random.Next(), 0, 0, new byte[8]);
 
-    private Task CallAsync(string order) => model.Dependency.CallAsync(order, client.Cluster.Clock);
+    private Task CallAsync(string order) => model.Dependency.CallAsync(order, _machine);
 
     private async Task<T> CallAsync<T>(string order, Func<T> result)
     {
