@@ -36,7 +36,8 @@ public sealed class IsolationTests
     }
 
     [Fact]
-    public async Task Reading_ends_at_an_open_transaction_and_may_start_behind_it()
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Reading_waits_for_an_open_transaction_and_fails_if_that_stays_open()
     {
         await using var node = await BrokerNode.StartAsync();
         var system = ActorSystem.Create("writer", $"actorbroker.client.contact-points = [\"{node.Bootstrap}\"]");
@@ -51,9 +52,15 @@ public sealed class IsolationTests
             await producer.SendAsync(new("orders", "k", "open"));
             await plain.SendAsync(new("orders", "k", "behind"));
 
-            Assert.Equal("before ", await ConsumeAsync());
-            Assert.Equal("", await ConsumeAsync("--offset", "2"));
+            var blocked = await CliRun.OfAsync("consume", "orders", "--format", "%v ", "--bootstrap", node.Bootstrap);
+            Assert.Equal((1, "before "), (blocked.ExitCode, blocked.Output));
+            Assert.Contains("hides orders-0 from offset 1", blocked.Error, StringComparison.Ordinal);
             Assert.Equal("before open behind ", await ConsumeAsync("--isolation", "uncommitted"));
+
+            var (whole, rest) = (ConsumeAsync(), ConsumeAsync("--offset", "2"));
+            var followed = ConsumeAsync("--follow", "--count", "3");
+            await open.CommitAsync();
+            Assert.Equal(["before open behind ", "behind ", "before open behind "], await Task.WhenAll(whole, rest, followed));
         }
         finally
         {

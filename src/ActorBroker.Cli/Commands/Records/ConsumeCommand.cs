@@ -64,7 +64,11 @@ internal sealed class ConsumeCommand
         var group = context.Get(_group);
         var isolation = context.Get(_isolation) == "committed" ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted;
         var starting = context.ClientAsync();
-        var partitions = await PartitionsAsync(context, topic, start, isolation);
+        var info = await context.Admin.VisibleTopicAsync(topic, context.Cancellation);
+        int[] numbers = context.Get(_partition) is { } one ? [info.Require(one)] : [.. info.Numbers()];
+        var isBounded = !context.Get(_follow) && start.From != ConsumeStart.Kind.End;
+        var ends = await ConsumeEnds.FindAsync(context, topic, numbers, isolation, awaitsTransactions: isBounded);
+        var partitions = await PartitionsAsync(context, topic, numbers, start, ends);
         var consumer = (await starting).CreateConsumer(new ConsumerOptions<Ignore?, Ignore?>
         {
             GroupId = group,
@@ -73,21 +77,16 @@ internal sealed class ConsumeCommand
             OffsetReset = OffsetReset.Error,
         });
         consumer.Assign(partitions);    // not disposed: the next line commits, and the consumer ends with the client
-        await new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group) { Decoder = decoder }.RunAsync();
+        var printer = new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group) { Decoder = decoder };
+        await printer.RunAsync();
+        if (isBounded && !printer.HasReachedLimit && !context.Cancellation.IsCancellationRequested) ends.RequireWhole();
     }
 
     private async Task<IReadOnlyList<TopicPartitionStart>> PartitionsAsync(
-        CommandContext context, string topic, ConsumeStart start, IsolationLevel isolation)
+        CommandContext context, string topic, int[] partitions, ConsumeStart start, ConsumeEnds ends)
     {
-        var info = await context.Admin.VisibleTopicAsync(topic, context.Cancellation);
-        int[] partitions = context.Get(_partition) is { } one ? [info.Require(one)] : [.. info.Numbers()];
-        var ends = await context.Admin.OffsetsAsync(
-            topic, partitions, OffsetSpec.Latest with { IsolationLevel = isolation }, context.Cancellation);
-
         // A start may lie behind an open transaction, which must not move it back.
-        var limits = isolation == IsolationLevel.ReadCommitted && start.From is ConsumeStart.Kind.Offset or ConsumeStart.Kind.Time
-            ? await context.Admin.OffsetsAsync(topic, partitions, OffsetSpec.Latest, context.Cancellation)
-            : ends;
+        var limits = start.From is ConsumeStart.Kind.Offset or ConsumeStart.Kind.Time ? ends.Written : ends.Readable;
         var starts = await start.FindAsync(context.Admin, topic, limits, context.Cancellation);
         IReadOnlyDictionary<TopicPartition, CommittedOffset> committed = context.Get(_group) is { } group
             ? await context.Admin.GroupOffsetsAsync(
@@ -98,7 +97,7 @@ internal sealed class ConsumeCommand
             Start.At(
                 committed.TryGetValue(new TopicPartition(topic, partition), out var known) ? known.Offset : new Offset(starts[partition])))
         {
-            End = context.Get(_follow) ? null : new Offset(ends[partition]),
+            End = context.Get(_follow) ? null : new Offset(ends.Readable[partition]),
         })];
     }
 }

@@ -22,7 +22,7 @@ internal sealed class RecordPrinter(
 
     public RecordDecoder? Decoder { get; init; }
 
-    private bool HasReachedLimit => _count >= countMax;
+    public bool HasReachedLimit => _count >= countMax;
 
     /// <summary>Prints until the end offsets or the count are reached. Ctrl-C ends it without an error, as the normal end of
     /// <c>--follow</c>.</summary>
