@@ -349,7 +349,7 @@ public sealed partial class Topology
     /// <param name="form">A description of the store's format, which must not change between runs; see <see cref="StoreNode"/>.</param>
     internal StoreNode AddStore(
         string name, Subtopology subtopology, string what, string form, bool isOrdered = false, StoreOrigin? origin = null,
-        bool isTable = false)
+        bool isTable = false, long? openMs = null)
     {
         if (!NamePattern().IsMatch(name))
         {
@@ -362,6 +362,7 @@ public sealed partial class Topology
         {
             Origin = origin,
             IsTable = isTable,
+            OpenMs = openMs,
         };
         Stores.Add(store);
         subtopology.RequireCoPartitioning(name);

@@ -38,7 +38,7 @@ internal static class StoreFormats
         Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, CancellationToken ct)
     {
         var current = topology.Stores.Where(store => store.SourceTopic is null)
-            .ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin));
+            .ToDictionary(store => store.Name, store => new StoreFormat(store.Form, topics[store.Topic].Id, store.Origin, store.OpenMs));
         if (current.Count == 0)
         {
             return null;
@@ -90,12 +90,26 @@ internal static class StoreFormats
 /// <param name="Form">A readable description of the format, which is compared and shown in errors.</param>
 /// <param name="TopicId">The ID of the changelog topic.</param>
 /// <param name="Origin">The input from which the store's content was computed; null if unknown.</param>
-internal sealed record StoreFormat(string Form, Guid TopicId, StoreOrigin? Origin = null)
+/// <param name="OpenMs">See <see cref="StoreNode.OpenMs"/>; null also if it is unknown.</param>
+internal sealed record StoreFormat(string Form, Guid TopicId, StoreOrigin? Origin = null, long? OpenMs = null)
 {
     /// <returns>A description of the incompatibility, or null if there is none.</returns>
-    public string? FindChange(StoreFormat before) =>
-        Form != before.Form ? $"has {before.Form}, and would have {Form}"
-        : Origin is not null && before.Origin is not null && !Origin.IsCompatibleWith(before.Origin)
-        ? $"has {before.Origin}, and would have {Origin}"
-        : null;
+    public string? FindChange(StoreFormat before)
+    {
+        if (Form != before.Form)
+        {
+            return $"has {before.Form}, and would have {Form}";
+        }
+
+        if (Origin is not null && before.Origin is not null && !Origin.IsCompatibleWith(before.Origin))
+        {
+            return $"has {before.Origin}, and would have {Origin}";
+        }
+
+        // A closed window's state is gone, so it would open again empty, and give a second result.
+        return (before.OpenMs, OpenMs) is ({ } oldMs, { } newMs) && newMs > oldMs
+            ? $"has closed its windows after {TimeSpan.FromMilliseconds(oldMs)}, "
+                + $"and cannot open them again for {TimeSpan.FromMilliseconds(newMs)}"
+            : null;
+    }
 }

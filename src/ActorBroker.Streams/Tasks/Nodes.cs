@@ -38,6 +38,9 @@ internal sealed record StoreNode(
     string Name, Subtopology Subtopology, string Topic, bool IsSource, string Form = "", Func<byte[]?, bool>? Accepts = null,
     bool IsOrdered = false)
 {
+    /// <summary>For how much event time a window accepts events after its end; null for a store without windows.</summary>
+    public long? OpenMs { get; init; }
+
     /// <summary>Null to skip the check against the stored origin.</summary>
     public StoreOrigin? Origin { get; init; }
 

@@ -43,7 +43,7 @@ public sealed class SessionStream<TKey, TValue>
         var (topology, state) = (_events.Topology, _events.StateSerde<TState>());
         var store = topology.AddStore(
             name, _events.Subtopology, "session", $"sessions, with one {state.Format} for each {_events.Key.Format}",
-            isOrdered: true, new(isCount, _events.Upstream.Topics));
+            isOrdered: true, new(isCount, _events.Upstream.Topics), openMs: _window.GapMs + _window.GraceMs);
         var aggregator = new Aggregator<TValue, TState>(first, add, state);
         // A result that is emitted when its session closes is delayed, so the time of downstream operators must lag by as much.
         var upstream = emit == Emit.OnClose ? _events.Upstream.DelayedBy(_window.GapMs + _window.GraceMs) : _events.Upstream;

@@ -15,9 +15,12 @@ internal static class StreamJoin
         events.CombineWith(other);
         var (topology, subtopology, keys) = (events.Topology, events.Subtopology, events.Key);
         var (value, otherValue) = (events.Value, other.Value);
-        var left = topology.AddStore($"{name}-left", subtopology, "join", $"events as {value.Format}, by {keys.Format}", isOrdered: true);
+        var left = topology.AddStore(
+            $"{name}-left", subtopology, "join", $"events as {value.Format}, by {keys.Format}", isOrdered: true,
+            openMs: window.AfterMs + window.GraceMs);
         var right = topology.AddStore(
-            $"{name}-right", subtopology, "join", $"events as {otherValue.Format}, by {keys.Format}", isOrdered: true);
+            $"{name}-right", subtopology, "join", $"events as {otherValue.Format}, by {keys.Format}", isOrdered: true,
+            openMs: window.BeforeMs + window.GraceMs);
         var both = events.Upstream.With(other.Upstream);
         var heldMs = Math.Max(window.AfterMs, emitsOthersUnmatched ? window.BeforeMs : 0) + window.GraceMs;
         var joined = new EventStream<TKey, TOut>(topology, subtopology, keys, emitsUnmatched ? both.DelayedBy(heldMs) : both);

@@ -41,7 +41,8 @@ public sealed class WindowedStream<TKey, TValue>
         var what = _window.IsSliding ? $"events of the last {_window.Size} as {_events.Value.Format}, by {_events.Key.Format}"
             : $"windows of {_window.Size} every {_window.Every}, with one {state.Format} for each "
                 + $"{_events.Key.Format}";
-        var store = topology.AddStore(name, _events.Subtopology, "window", what, isOrdered: true, new(isCount, _events.Upstream.Topics));
+        var store = topology.AddStore(
+            name, _events.Subtopology, "window", what, isOrdered: true, new(isCount, _events.Upstream.Topics), openMs: _window.GraceMs);
         var aggregator = new Aggregator<TValue, TState>(first, add, state);
         // A result that is emitted when its window closes is delayed, so the time of downstream operators must lag by as much.
         var upstream = emit == Emit.OnClose

@@ -324,6 +324,11 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             "has windows of 00:01:00 every 00:01:00, with one Int64 for each Utf8, and would have windows of 00:02:00", other.Message,
             StringComparison.Ordinal);
 
+        var longer = Tumbling.Of(TimeSpan.FromMinutes(1)).Grace(TimeSpan.FromMinutes(10));
+        var reopened = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => RunAsync(topology => topology.Stream<string, string>(from).Window(longer).Count("store")));
+        Assert.Contains("after 00:00:00, and cannot open them again for 00:10:00", reopened.Message, StringComparison.Ordinal);
+
         await RunAsync(topology => topology.Stream<string, string>(from).Count("other"));
         var sum = await Assert.ThrowsAsync<InvalidOperationException>(
             () => RunAsync(topology => topology.Stream<string, long>(from).Reduce("other", (one, other) => one + other)));
