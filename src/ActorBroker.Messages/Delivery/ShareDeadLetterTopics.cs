@@ -20,10 +20,11 @@ internal static class ShareDeadLetterTopics
 
     /// <summary>The prefix and the group's name. If that is no valid name, or would be taken for another kind of topic, its invalid
     /// characters are replaced, and a hash keeps it apart from the topics of other groups.</summary>
+    /// <remarks>Topics that differ only in '.' and '_' cannot both exist, so a group with '_' gets a hash too.</remarks>
     public static string NameOf(string group, string prefix = Prefix)
     {
         var name = (prefix.Length == 0 ? Prefix : prefix) + group;
-        if (name.Length <= LengthMax && TopicNameRule.ProblemWith(name) is null
+        if (name.Length <= LengthMax && TopicNameRule.ProblemWith(name) is null && !group.Contains('_', StringComparison.Ordinal)
             && !ReservedSuffixes.Any(suffix => name.EndsWith(suffix, StringComparison.Ordinal)))
         {
             return name;

@@ -14,11 +14,15 @@ public sealed class ShareDeadLetterTests(ShareNode node) : IClassFixture<ShareNo
     [Fact]
     public void Every_group_has_a_valid_topic_of_its_own()
     {
-        string[] groups = ["a-b", "a b", "a/b", "ü", "a", "a.replayed", "a.retry", "a.dead-letters", new('x', 240), new('x', 1000)];
+        string[] groups =
+        [
+            "a-b", "a b", "a/b", "a.b", "a_b", "ü", "a", "a.replayed", "a_replayed", "a.retry", "a.dead-letters", new('x', 240),
+            new('x', 1000),
+        ];
 
         string[] topics = [.. groups.Select(group => ShareDeadLetterTopics.NameOf(group))];
 
-        Assert.Distinct(topics.Concat(topics.Select(topic => topic + ".replayed")));
+        Assert.Distinct(topics.Concat(topics.Select(topic => topic + ".replayed")).Select(topic => topic.Replace('.', '_')));
         Assert.All(topics, topic => Assert.Null(TopicNames.Validate(topic + ".replayed")));
         Assert.Equal(["dlq.a-b", "dlq.a-b-c8687a08aa5d6ed2"], topics[..2]);
     }
