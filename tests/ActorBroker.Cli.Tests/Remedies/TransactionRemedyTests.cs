@@ -39,7 +39,7 @@ public sealed class TransactionRemedyTests : RemedyFixture
         await User.FollowAsync("records-lost", "__transaction_state", "topics elect");
 
         // A single replica starts passivated, and reports its open transaction only once a client has activated it.
-        Assert.Equal(Orders, await ReadCommittedAsync());
+        await ExpectBlockedAsync();
         await User.FollowAsync("hanging-transaction", "orders", "transactions hanging orders --abort");
 
         await ExpectRecoveredAsync(WithoutAborted);
@@ -52,7 +52,14 @@ public sealed class TransactionRemedyTests : RemedyFixture
         await producer.BeginTransactionAsync();
         await producer.SendAsync(new("orders", null, "never committed"));
         await Cluster.WriteAsync("d");
-        Assert.Equal(Orders, await ReadCommittedAsync());
+        await ExpectBlockedAsync();
         return producer;
+    }
+
+    private async Task ExpectBlockedAsync()
+    {
+        var run = await Cluster.RunAsync("consume orders", "--format", "%o=%v ");
+        Assert.Equal((1, Orders), (run.ExitCode, run.Output));
+        Assert.Contains("hides orders-0 from offset 3", run.Error, StringComparison.Ordinal);
     }
 }
