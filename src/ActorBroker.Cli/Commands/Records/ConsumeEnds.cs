@@ -1,6 +1,5 @@
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands.Records;
 
