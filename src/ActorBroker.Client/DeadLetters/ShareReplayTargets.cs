@@ -3,7 +3,7 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Client.DeadLetters;
 
 /// <summary>Finds the topics to which a share group's dead letters return when the caller names none.</summary>
-/// <remarks>Whoever may write to the dead-letter topic can forge an origin. So a dead letter returns only to a topic that its group
+/// <remarks>Any writer of the dead-letter topic can forge an origin. So a dead letter returns only to a topic that its group
 /// reads, and only from that group's own dead-letter topic.</remarks>
 internal sealed class ShareReplayTargets(BrokerAdmin admin, string letters)
 {

@@ -115,7 +115,7 @@ internal sealed class TopicSource
                 + $"run: actorbroker topics alter {Name} {string.Join(' ', wrong.Select(each => $"--config {each.Key}={each.Value}"))}");
         }
 
-        // An older release or an operator has created the topic, and nobody has chosen how it is flushed.
+        // An older release or an operator has created the topic without a flush policy.
         if (_needsFlush && !IsReadOnly && actual.GetValueOrDefault(FlushPolicy) != BeforeAck
             && !entries.Any(entry => entry.Source == ConfigSource.Topic && IsFlushSetting(entry.Name)))
         {

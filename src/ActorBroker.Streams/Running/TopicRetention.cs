@@ -28,7 +28,7 @@ internal static class TopicRetention
             }
         }
 
-        // Earlier versions created these with the default retention. One that was set for the topic is somebody's choice.
+        // Earlier versions created these with the default retention. One that was set for the topic is the operator's choice.
         foreach (var topic in topology.InternalSinks)
         {
             var configs = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
