@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect;
 

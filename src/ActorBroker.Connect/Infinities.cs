@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect;
 

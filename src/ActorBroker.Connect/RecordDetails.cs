@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect;
 

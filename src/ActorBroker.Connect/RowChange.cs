@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorBroker.Client;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect;
 

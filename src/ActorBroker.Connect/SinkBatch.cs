@@ -1,8 +1,8 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Connect;
 

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Ingest;
 

@@ -4,7 +4,6 @@ using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Objects;
 using ActorBroker.Tables;
 using ActorBroker.Tables.Catalogs;

@@ -1,5 +1,5 @@
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using ActorBroker.Tables;
 using Parquet;
 using static ActorBroker.Query.SqlEngine;

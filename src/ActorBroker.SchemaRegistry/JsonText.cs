@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 
-namespace ActorBroker.Connect;
+namespace ActorBroker.Registry;
 
 /// <summary>JSON as connectors read and write it.</summary>
 internal static class JsonText

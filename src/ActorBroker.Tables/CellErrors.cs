@@ -2,7 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

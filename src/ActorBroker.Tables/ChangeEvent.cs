@@ -2,7 +2,8 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

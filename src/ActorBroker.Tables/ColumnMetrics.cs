@@ -1,6 +1,6 @@
 using System.Numerics;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Parquet;
 using Parquet.Data;
 using Leaf = Parquet.Schema.DataField;

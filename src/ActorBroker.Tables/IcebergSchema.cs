@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

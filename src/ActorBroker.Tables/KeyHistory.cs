@@ -1,7 +1,7 @@
 using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Tables;
 

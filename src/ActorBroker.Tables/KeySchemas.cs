@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Tables;
 

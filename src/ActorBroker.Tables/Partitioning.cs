@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

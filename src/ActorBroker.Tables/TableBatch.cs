@@ -1,10 +1,9 @@
 using System.Text;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Tables;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 

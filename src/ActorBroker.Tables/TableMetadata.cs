@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
+using ActorBroker.Registry;
 
 namespace ActorBroker.Tables;
 

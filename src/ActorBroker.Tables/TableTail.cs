@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 

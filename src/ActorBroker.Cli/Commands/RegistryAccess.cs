@@ -4,8 +4,9 @@ using System.Text;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 using ActorBroker.Client.Tokens;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Cli.Commands;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Text;
+using ActorBroker.Registry;
 
 namespace ActorBroker.Cli.Input;
 

@@ -1,5 +1,3 @@
-using ActorBroker.Connect.Codecs;
-
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>The settings that all change data capture sources have.</summary>

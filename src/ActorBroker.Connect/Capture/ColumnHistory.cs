@@ -1,9 +1,9 @@
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 

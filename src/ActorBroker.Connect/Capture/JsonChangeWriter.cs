@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 

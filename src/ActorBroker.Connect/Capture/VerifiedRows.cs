@@ -3,12 +3,11 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Parquet;
 using Parquet.Data;
 using Parquet.Schema;

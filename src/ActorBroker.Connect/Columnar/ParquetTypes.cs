@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Parquet.Meta;
 using Parquet.Schema;
 using Leaf = Parquet.Schema.DataField;

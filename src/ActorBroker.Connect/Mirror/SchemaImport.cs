@@ -4,6 +4,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Log;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Connect.Mirror;
 

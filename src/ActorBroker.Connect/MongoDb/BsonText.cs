@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using MongoDB.Bson;
 using MongoDB.Bson.IO;
 

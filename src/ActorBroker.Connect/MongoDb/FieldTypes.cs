@@ -1,6 +1,6 @@
 using System.Globalization;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using MongoDB.Bson;
 
 namespace ActorBroker.Connect.MongoDb;

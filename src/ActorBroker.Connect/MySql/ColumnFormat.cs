@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.MySql;
 

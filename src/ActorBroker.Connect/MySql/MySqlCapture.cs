@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.MySql;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Postgres;
 

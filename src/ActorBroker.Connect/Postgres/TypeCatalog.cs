@@ -1,6 +1,5 @@
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using static ActorBroker.Connect.Postgres.Database;
 
 namespace ActorBroker.Connect.Postgres;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Running;
 

@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Running;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Running;
 

@@ -1,8 +1,7 @@
 using System.Text.Json;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Running;

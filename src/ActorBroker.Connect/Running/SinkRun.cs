@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using static ActorBroker.Connect.Running.SinkChecks;

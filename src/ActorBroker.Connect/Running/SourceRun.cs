@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Running;

@@ -1,8 +1,8 @@
 using System.IO.Enumeration;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Running;
 

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using MySqlConnector;
 
 namespace ActorBroker.Connect.Scan;

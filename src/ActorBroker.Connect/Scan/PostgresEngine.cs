@@ -1,7 +1,7 @@
 using System.Data.Common;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Postgres;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Npgsql;
 using NpgsqlTypes;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Scan;
 

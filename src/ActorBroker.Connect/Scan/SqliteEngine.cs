@@ -1,6 +1,6 @@
 using System.Data.Common;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Search;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Sql;
 

@@ -1,6 +1,6 @@
 using System.Data;
 using ActorBroker.Connect.MySql;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using MySqlConnector;
 using static ActorBroker.Connect.MySql.MySqlDatabase;
 

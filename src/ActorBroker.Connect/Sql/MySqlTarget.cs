@@ -2,8 +2,8 @@ using System.Data;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.MySql;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 using MySqlConnector;
 using static ActorBroker.Connect.MySql.MySqlDatabase;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Npgsql;
 using static ActorBroker.Connect.Postgres.Database;
 using static ActorBroker.Connect.Sql.PostgresColumn;

@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Verification;
+using ActorBroker.Registry.Rows;
 using Npgsql;
 using static ActorBroker.Connect.Postgres.Database;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 using Npgsql;
 using static ActorBroker.Connect.Postgres.Database;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 using static ActorBroker.Connect.Verification.SinkTopics;
 
 namespace ActorBroker.Connect.Sql;

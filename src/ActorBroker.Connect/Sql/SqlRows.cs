@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Sql;
 

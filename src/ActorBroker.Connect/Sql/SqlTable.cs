@@ -4,8 +4,8 @@ using System.Data.Common;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Sql;
 

@@ -1,7 +1,7 @@
 using System.Data;
 using System.Globalization;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 using Microsoft.Data.Sqlite;
 using static ActorBroker.Connect.Postgres.Database;
 

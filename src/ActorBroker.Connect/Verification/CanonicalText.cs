@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Verification;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
 using ActorBroker.Messages;

@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Codecs;
+using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Ingest.Otlp;
 

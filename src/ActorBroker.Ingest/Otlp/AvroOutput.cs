@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorBroker.Connect.Codecs;
+using ActorBroker.Registry.Codecs;
 using Google.Protobuf;
 
 namespace ActorBroker.Ingest.Otlp;

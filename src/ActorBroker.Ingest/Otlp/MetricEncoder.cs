@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Ingest.Otlp.Messages;
+using ActorBroker.Registry.Codecs;
 using static ActorBroker.Ingest.Otlp.AvroFields;
 
 namespace ActorBroker.Ingest.Otlp;

@@ -5,8 +5,8 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Ingest.Otlp.Messages;
+using ActorBroker.Registry.Codecs;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 

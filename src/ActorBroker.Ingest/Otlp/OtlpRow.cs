@@ -1,8 +1,8 @@
 using System.IO.Hashing;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Ingest.Otlp.Messages;
+using ActorBroker.Registry.Codecs;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 

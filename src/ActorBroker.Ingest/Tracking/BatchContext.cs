@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorBroker.Connect.Codecs;
+using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Ingest.Tracking;
 

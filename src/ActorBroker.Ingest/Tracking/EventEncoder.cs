@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using ActorBroker.Connect.Codecs;
+using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Ingest.Tracking;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
-using ActorBroker.Connect.Schemas;
 using ActorBroker.Ingest;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Node;
 

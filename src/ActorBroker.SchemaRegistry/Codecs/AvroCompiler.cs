@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Turns a valid Avro schema into its codec.</summary>
 internal sealed class AvroCompiler

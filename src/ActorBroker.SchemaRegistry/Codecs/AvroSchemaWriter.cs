@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Writes the Avro schema of a row type.</summary>
 internal sealed class AvroSchemaWriter

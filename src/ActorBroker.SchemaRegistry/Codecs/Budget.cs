@@ -1,6 +1,6 @@
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Bounds the work for one record or schema: a few bytes can declare unlimited empty items or unlimited nesting.</summary>
 internal sealed class Budget(long valuesMax)

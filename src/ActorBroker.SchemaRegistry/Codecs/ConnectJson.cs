@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Reads what Kafka Connect's JsonConverter writes by default: an object with just <c>schema</c> and <c>payload</c>.</summary>
 internal sealed class ConnectJson

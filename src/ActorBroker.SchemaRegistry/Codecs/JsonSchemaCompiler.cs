@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Finds the row type of a JSON Schema. A subschema that allows several types is read as JSON.</summary>
 internal sealed class JsonSchemaCompiler(JsonSchema schema)

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Writes the JSON Schema of a row type. Objects are closed, because only then is a new property compatible.</summary>
 internal static class JsonSchemaWriter

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Reads JSON according to a JSON Schema or a Kafka Connect schema.</summary>
 /// <param name="Raw">The type in the JSON, before any logical type is applied.</param>

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Checks one value against a JSON Schema: types, properties, items, bounds, patterns and combinations.</summary>
 /// <remarks>It does not check format, multipleOf, uniqueItems, contains, propertyNames, dependencies or the unevaluated keywords.</remarks>

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>A row model type that a format stores as a simpler type. Recognizes the type names of Avro, Kafka Connect and
 /// Debezium.</summary>

@@ -1,10 +1,10 @@
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 using Google.Protobuf.Reflection;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Label;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Turns a message of a valid Protobuf schema into its codec.</summary>
 internal sealed class ProtobufCompiler(ProtobufSchema schema)

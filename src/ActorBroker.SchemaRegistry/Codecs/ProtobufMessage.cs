@@ -1,7 +1,7 @@
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Protobuf's binary encoding of a message, as a row. Fields that the schema does not have are skipped.</summary>
 internal sealed class ProtobufMessage(ProtobufField[] fields)

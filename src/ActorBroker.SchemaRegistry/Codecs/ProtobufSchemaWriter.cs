@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Writes the .proto of a row type. Confluent's <c>field_meta</c> option carries what Protobuf's types cannot express.</summary>
 internal sealed partial class ProtobufSchemaWriter

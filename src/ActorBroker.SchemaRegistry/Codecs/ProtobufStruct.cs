@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary><c>google.protobuf.Value</c>, the building block of <c>Struct</c>, as the JSON that it stands for.</summary>
 internal static class ProtobufStruct

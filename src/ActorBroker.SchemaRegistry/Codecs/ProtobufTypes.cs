@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Protobuf's scalars, and the well-known messages that stand for types of the row model.</summary>
 internal static class ProtobufTypes

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Writes values of one schema in Confluent's wire format: a zero, the schema ID in four bytes, and the data.</summary>
 /// <remarks>Not thread-safe.</remarks>

@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Sends the requests of Confluent's REST API that codecs need, to an in-process or HTTP registry.</summary>
 /// <remarks>Methods throw <see cref="RegistryException"/>.</remarks>

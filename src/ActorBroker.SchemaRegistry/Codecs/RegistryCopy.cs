@@ -1,7 +1,7 @@
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Rebuilds a registry's state from what its REST API lists, for a client that may not read the registry's topic.</summary>
 internal static class RegistryCopy

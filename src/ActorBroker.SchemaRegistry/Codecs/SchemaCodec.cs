@@ -1,9 +1,9 @@
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Decodes and encodes with one registered schema.</summary>
 /// <remarks>Not thread-safe. Methods throw <see cref="FormatException"/>.</remarks>

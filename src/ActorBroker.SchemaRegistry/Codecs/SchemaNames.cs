@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Identifiers that Avro and Protobuf allow, each unique in one scope.</summary>
 /// <param name="ignoresStyle">Whether <c>a_b</c> and <c>aB</c> collide, as Protobuf's fields do.</param>

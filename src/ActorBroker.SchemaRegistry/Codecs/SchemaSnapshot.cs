@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>Converts between JSON and Confluent's wire format without I/O, using a snapshot of a registry's schemas.</summary>
 /// <remarks>Not thread-safe. Conversions throw <see cref="FormatException"/> if the schema is unknown or forbidden, or the data does

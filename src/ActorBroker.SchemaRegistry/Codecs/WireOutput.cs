@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Numerics;
 using System.Text;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Registry.Codecs;
 
 /// <summary>A reusable buffer with the primitives of Avro and Protobuf.</summary>
 internal sealed class WireOutput : IBufferWriter<byte>

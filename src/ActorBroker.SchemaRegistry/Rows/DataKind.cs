@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>The types of the row model. Each names the .NET type of its values; a missing value is null.</summary>
 internal enum DataKind

@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>The type of a value, independent of any format. Types are compared by structure.</summary>
 internal sealed record DataType(DataKind Kind)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>An exact number of any size. It is kept as text, which is what databases and JSON exchange.</summary>
 /// <param name="Text">A JSON number without an exponent, or <c>NaN</c>, <c>Infinity</c> or <c>-Infinity</c>. Not checked.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>Dates and times in ISO 8601, to the microsecond. The parsers return null for invalid text.</summary>
 internal static class IsoTime

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>The JSON form of typed values: ISO 8601 times, exact decimals, base64 bytes, and strings for NaN and infinity.</summary>
 /// <remarks>Methods throw <see cref="FormatException"/> for a value that does not fit its type.</remarks>

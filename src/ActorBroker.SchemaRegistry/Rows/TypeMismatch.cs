@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>Errors for values that do not fit their type.</summary>
 internal static class TypeMismatch

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ActorBroker.Connect.Rows;
+namespace ActorBroker.Registry.Rows;
 
 /// <summary>How the type of a column in a sink's table widens to hold the values that arrive. Null is the type of a column that has had no
 /// value.</summary>

@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The parsed and validated schema of a request body.</summary>
 internal sealed record CandidateSchema(SchemaText Text, IParsedSchema Parsed)

@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The compatibility levels, and the check of a new schema against earlier versions.</summary>
 internal static class Compatibility

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>Decodes payloads of one registered schema for display. The wire format is a zero byte, a four-byte schema ID, and the
 /// data.</summary>

@@ -1,6 +1,7 @@
+using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>A request after routing: its parameters, and authorized access to the store.</summary>
 /// <param name="parameter">The unescaped value of a route parameter, or null if the route does not have it.</param>

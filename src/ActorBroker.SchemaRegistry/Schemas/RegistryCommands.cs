@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ActorBroker.Connect.Schemas;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>Validates requests that modify the registry, and returns the change to store.</summary>
 internal static class RegistryCommands

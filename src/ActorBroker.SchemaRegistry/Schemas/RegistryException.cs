@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The error codes of Confluent's REST API. The first three digits are the HTTP status.</summary>
 internal enum RegistryError

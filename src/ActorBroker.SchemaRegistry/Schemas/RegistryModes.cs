@@ -1,6 +1,7 @@
+using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The modes of the registry and its subjects, and the import of schemas with given IDs and versions.</summary>
 internal static class RegistryModes

@@ -1,10 +1,11 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>Serves read-only requests. Lists contain only what the client is authorized to describe.</summary>
 internal sealed class RegistryQueries(RegistryState state, RegistryRequest request)

@@ -1,8 +1,9 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Connect.Schemas;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>A schema as it was first registered.</summary>
 /// <param name="Type">AVRO, JSON or PROTOBUF.</param>

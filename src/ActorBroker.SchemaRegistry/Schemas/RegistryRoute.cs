@@ -1,8 +1,9 @@
-using ActorBroker.Connect.Schemas.Formats;
-using static ActorBroker.Connect.Schemas.RegistryCommands;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
+using static ActorBroker.Registry.Schemas.RegistryCommands;
 using static ActorBroker.Messages.AccessOperation;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>An operation of Confluent's REST API. A node maps <see cref="All"/> with ASP.NET Core routing.</summary>
 /// <param name="Template">A route template that has only literals and plain parameters.</param>

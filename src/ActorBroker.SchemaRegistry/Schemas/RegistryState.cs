@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ActorBroker.Connect.Schemas;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The registry's state after the topic's records up to some offset. It is the same on every node, regardless of
 /// compaction.</summary>

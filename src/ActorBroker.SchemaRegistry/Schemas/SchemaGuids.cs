@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>The GUIDs of schemas. As in Confluent's registry, a GUID is the MD5 hash of a schema's text and references. So it needs no
 /// storage, and an imported schema keeps it.</summary>

@@ -1,10 +1,11 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Schemas;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>Stores the registry in its topic, with optimistic concurrency instead of a leader: a node appends its change, reads the topic,
 /// and retries if another node's change came first.</summary>

@@ -1,6 +1,6 @@
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>A schema in a response. Null properties are omitted.</summary>
 /// <param name="stored">The schema as it is stored, if <paramref name="text"/> is another form of it.</param>

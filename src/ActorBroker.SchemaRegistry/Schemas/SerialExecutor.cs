@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorBroker.Connect.Schemas;
+namespace ActorBroker.Registry.Schemas;
 
 /// <summary>Runs jobs one at a time in an actor, so never on a network thread.</summary>
 /// <param name="system">Null for a single caller, whose jobs run inline.</param>

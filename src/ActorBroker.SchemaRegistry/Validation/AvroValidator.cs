@@ -1,9 +1,9 @@
 using System.Text.Unicode;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 using Avro;
 using AvroType = Avro.Schema.Type;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Checks Avro's binary encoding. A logical type is checked as its underlying type.</summary>
 internal sealed class AvroValidator : IDataValidator

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>The Unicode code points that one position of a pattern matches. Immutable.</summary>
 internal sealed class CodePointSet

@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Which subject must have a record's schema, as in Confluent's serializers.</summary>
 internal enum SubjectStrategy

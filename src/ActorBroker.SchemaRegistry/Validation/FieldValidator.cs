@@ -1,8 +1,8 @@
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Log;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Validates the keys or the values of a topic's records against one state of the registry.</summary>
 /// <remarks>One thread at a time. It allocates nothing for a valid Avro or Protobuf record with the schema of the one before.</remarks>

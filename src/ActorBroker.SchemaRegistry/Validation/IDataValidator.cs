@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Checks data against one schema without building its values. Thread-safe.</summary>
 /// <remarks>The formats' libraries are not used for this, because they trust declared lengths and cannot be interrupted. The tests compare

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using static ActorBroker.Connect.Validation.JsonEvaluation;
+using static ActorBroker.Registry.Validation.JsonEvaluation;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Applies the JSON Schema keywords for objects and arrays.</summary>
 internal readonly struct JsonContainerKeywords(JsonEvaluation evaluation, ValidationBudget budget)

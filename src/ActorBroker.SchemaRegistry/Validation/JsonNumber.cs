@@ -3,7 +3,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>The exact value of a JSON number of any length, read from its text: its significant digits times a power of ten.</summary>
 internal readonly ref struct JsonNumber

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>A regular expression of a JSON Schema. Thread-safe.</summary>
 /// <remarks>The backtracking engine is small and starts quickly, so it is tried first. If it takes long, the engine with linear time

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>The JSON types that a schema allows.</summary>
 [Flags]

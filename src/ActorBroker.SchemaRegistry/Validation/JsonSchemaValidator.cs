@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Checks JSON against a JSON Schema of draft 4 to 2020-12. <c>format</c> is an annotation, as the standard says.</summary>
 internal sealed class JsonSchemaValidator(JsonSchema schema) : IDataValidator

@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Where and how data differs from its schema. It never quotes a value, because it is shown to users who may not read the
 /// topic.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Translates a regular expression of ECMA-262, which matches code points, into one of .NET, which matches UTF-16 units. Groups,
 /// quantifiers and backreferences are the same in both.</summary>

@@ -1,9 +1,9 @@
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas.Formats;
 using Google.Protobuf.Reflection;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Label;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>The fields of a Protobuf message, arranged for <see cref="ProtobufValidator"/>.</summary>
 internal sealed class ProtobufShape(string name, DescriptorProto message)

@@ -1,9 +1,9 @@
 using System.Text.Unicode;
-using ActorBroker.Connect.Schemas.Formats;
-using Field = ActorBroker.Connect.Validation.ProtobufShape.Field;
-using Wire = ActorBroker.Connect.Validation.ProtobufShape.Wire;
+using ActorBroker.Registry.Schemas.Formats;
+using Field = ActorBroker.Registry.Validation.ProtobufShape.Field;
+using Wire = ActorBroker.Registry.Validation.ProtobufShape.Wire;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Checks Protobuf's binary encoding. It is stricter than a parser, which skips a field that is undeclared or has another wire
 /// type: a record that names its schema was written with it, and almost any message would pass as any other.</summary>

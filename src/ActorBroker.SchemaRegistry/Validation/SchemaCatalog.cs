@@ -1,10 +1,10 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Log;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>One state of the registry, indexed for validation. Thread-safe.</summary>
 internal sealed class SchemaCatalog

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Bounds the work for one key or value at a time. A few bytes can declare unlimited empty items, and a small JSON Schema can
 /// combine its parts in exponentially many ways.</summary>

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorBroker.Connect.Validation;
+namespace ActorBroker.Registry.Validation;
 
 /// <summary>Reads the variable-length numbers of Avro and Protobuf without exceptions.</summary>
 internal static class Varints

@@ -3,8 +3,8 @@ using System.ComponentModel;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Records;

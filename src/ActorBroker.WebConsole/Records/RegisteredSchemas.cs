@@ -1,7 +1,7 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Codecs;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 

@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Validation;
 using ActorBroker.Log;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Validation;
 

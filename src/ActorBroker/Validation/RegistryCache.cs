@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Validation;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Validation;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using ActorBroker.Cluster;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Validation;
 using ActorBroker.Controller;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Validation;
 using Akka.Actor;
 
 namespace ActorBroker.Validation;

@@ -4,8 +4,8 @@ using System.Text;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Connect;
+using ActorBroker.Registry.Rows;
 using Akka.Actor;
 
 namespace ActorBroker.Benchmarks.Connectors;

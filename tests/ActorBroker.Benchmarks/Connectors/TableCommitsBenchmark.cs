@@ -1,6 +1,7 @@
 using System.Text;
-using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect;
 using ActorBroker.Objects;
+using ActorBroker.Registry.Codecs;
 using ActorBroker.Tables;
 
 namespace ActorBroker.Benchmarks.Connectors;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Objects;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Connect.Tests.Buckets;
 

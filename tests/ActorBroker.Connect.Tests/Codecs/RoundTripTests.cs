@@ -1,6 +1,6 @@
 using System.Text;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Tests.Codecs;
 

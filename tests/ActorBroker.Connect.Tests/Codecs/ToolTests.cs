@@ -1,10 +1,9 @@
 using System.Text;
 using System.Web;
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Connect.Tests.Http;
+using ActorBroker.Registry.Rows;
 using Avro;
 using Avro.Generic;
 using Confluent.Kafka;

@@ -2,7 +2,8 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry;
+using ActorBroker.Registry.Schemas;
 using ActorBroker.Tables;
 using ActorBroker.Tests.Formats;
 

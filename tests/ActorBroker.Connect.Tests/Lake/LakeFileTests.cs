@@ -1,6 +1,6 @@
 using ActorBroker.Connect.Lake;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Query;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Tests.Lake;
 

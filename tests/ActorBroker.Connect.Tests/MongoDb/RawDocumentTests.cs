@@ -1,5 +1,5 @@
 using ActorBroker.Connect.MongoDb;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using MongoDB.Bson;
 
 namespace ActorBroker.Connect.Tests.MongoDb;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 

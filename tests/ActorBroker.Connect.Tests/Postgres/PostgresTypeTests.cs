@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Registry;
 using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 
 namespace ActorBroker.Connect.Tests.Postgres;

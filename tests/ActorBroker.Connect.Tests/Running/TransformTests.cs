@@ -1,6 +1,6 @@
 using System.Text;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Running;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Tests.Running;
 

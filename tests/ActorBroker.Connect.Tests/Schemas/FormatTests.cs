@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 

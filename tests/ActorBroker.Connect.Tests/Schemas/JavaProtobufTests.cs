@@ -1,7 +1,7 @@
 using System.Text;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 

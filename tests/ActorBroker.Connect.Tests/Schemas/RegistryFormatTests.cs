@@ -1,5 +1,5 @@
 using System.Text;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 

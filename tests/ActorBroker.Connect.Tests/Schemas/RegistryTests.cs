@@ -3,8 +3,9 @@ using System.Text.Json.Nodes;
 using System.Web;
 using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 

@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Tests.Postgres;
+using ActorBroker.Registry.Rows;
 using static ActorBroker.Connect.Tests.Support.SinkDriver;
 
 namespace ActorBroker.Connect.Tests.Sql;

@@ -1,8 +1,7 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Tests.Support;
 

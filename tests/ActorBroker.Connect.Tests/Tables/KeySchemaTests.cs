@@ -1,7 +1,6 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Objects;
+using ActorBroker.Registry.Rows;
 using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;

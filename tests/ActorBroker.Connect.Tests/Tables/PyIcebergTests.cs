@@ -1,7 +1,7 @@
 using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Objects;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
 using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Connect.Rows;
+using ActorBroker.Registry.Rows;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Tests.Tables;

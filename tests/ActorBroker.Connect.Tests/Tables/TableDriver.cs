@@ -1,10 +1,10 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
 using ActorBroker.Objects;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
 using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;

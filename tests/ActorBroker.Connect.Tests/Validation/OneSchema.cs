@@ -1,6 +1,6 @@
 using System.Text;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Validation;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Connect.Tests.Validation;
 

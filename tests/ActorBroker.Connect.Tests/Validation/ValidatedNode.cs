@@ -7,6 +7,7 @@ using ActorBroker.Connect.Tests.Http;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
+using ActorBroker.Registry.Schemas;
 using Outcome = ActorBroker.Kafka.Messages.ProduceResponse.PartitionProduceResponse;
 
 namespace ActorBroker.Connect.Tests.Validation;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorBroker.Connect.Validation;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Connect.Tests.Validation;
 

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Registry.Schemas;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;

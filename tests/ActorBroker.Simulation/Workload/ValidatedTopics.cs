@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas;
 using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;

@@ -33,7 +33,7 @@ public static class Layers
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Telemetry", "Groups", "Tokens", "Wire", "Cluster", "Admin", "Keys",
             "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] =
-            ["Codecs", "Columnar", "Text", "Running", "Verification", "Capture", "Files", "Http", "Postgres", "MySql", "Lake", "Mirror",
+            ["Columnar", "Text", "Running", "Verification", "Capture", "Files", "Http", "Postgres", "MySql", "Lake", "Mirror",
                 "Search", "Sql", "Stores", "Redis", "MongoDb", "Scan", "Testing"],
         ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs", "Validation"],
         ["ActorBroker.Persistence"] = ["Storage", "Journal", "Snapshots", "Queries", "Import"],
@@ -86,8 +86,7 @@ public static class Layers
             .Where(name => Array.IndexOf(folders, name.Groups[1].Value) > place)
             .Select(name => Wrong(file, name, $"{folders[place]} uses what is before it in {nameof(Layers)}.{nameof(FoldersOf)}"));
 
-    /// <summary>The schema registry keeps the namespaces in which its public types were released.</summary>
-    private static string RootNamespaceOf(string project) => project == "ActorBroker.SchemaRegistry" ? "ActorBroker.Connect" : project;
+    private static string RootNamespaceOf(string project) => project == "ActorBroker.SchemaRegistry" ? "ActorBroker.Registry" : project;
 
     private static MatchCollection Names(SourceFile file, string pattern) => Regex.Matches(file.Code, pattern);
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Schemas;
+using ActorBroker.Registry;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Cli.Commands.Records;
 

@@ -1,8 +1,8 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Cli.Commands.Records;
 

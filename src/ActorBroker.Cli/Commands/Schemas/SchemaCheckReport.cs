@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using ActorBroker.Connect.Validation;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Cli.Commands.Schemas;
 

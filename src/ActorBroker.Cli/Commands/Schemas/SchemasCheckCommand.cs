@@ -3,10 +3,10 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
-using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Validation;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Validation;
 
 namespace ActorBroker.Cli.Commands.Schemas;
 

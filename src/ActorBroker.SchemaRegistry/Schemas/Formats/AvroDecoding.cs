@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Avro;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Converts Avro's binary encoding to JSON. A union becomes its branch, bytes become base64, and a logical type its underlying
 /// type.</summary>

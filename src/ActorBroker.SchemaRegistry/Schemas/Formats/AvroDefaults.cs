@@ -2,7 +2,7 @@ using Avro;
 using Newtonsoft.Json.Linq;
 using Kind = Avro.Schema.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Checks that the defaults of Avro fields have their fields' types. A reader that needs a wrong default fails.</summary>
 internal sealed class AvroDefaults(ComparisonBudget effort)

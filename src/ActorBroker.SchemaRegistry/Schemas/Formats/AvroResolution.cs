@@ -1,7 +1,7 @@
 using Avro;
 using Kind = Avro.Schema.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>"Schema Resolution" of Avro's specification, without recursion: named types can be chained without limit.</summary>
 /// <param name="aliases">The aliases of the reader's types, as full names.</param>

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Avro;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>A parsed Avro schema.</summary>
 internal sealed class AvroSchema : IParsedSchema

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Size-limited JSON output for display. The caller stops writing once <see cref="IsFull"/> is true.</summary>
 internal sealed class BoundedJson : IDisposable

@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf.Reflection;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>The files that Confluent's serializers import without registering them, and that the parser lacks.</summary>
 internal static class ConfluentProtos

@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>A valid schema with its resolved references. Parsing does no file or network I/O.</summary>
 internal interface IParsedSchema

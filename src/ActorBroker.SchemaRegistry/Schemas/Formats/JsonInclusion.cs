@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Checks that a reader's JSON Schema accepts every value that a writer's accepts. The writer's keywords must imply each of the
 /// reader's; undecidable cases count as incompatible.</summary>

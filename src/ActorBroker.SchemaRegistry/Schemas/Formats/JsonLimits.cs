@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Compares the JSON Schema keywords that need no recursion into subschemas.</summary>
 internal sealed class JsonLimits(ComparisonBudget effort)

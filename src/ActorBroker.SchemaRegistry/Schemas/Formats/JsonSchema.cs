@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>A JSON Schema, draft 4 to 2020-12. A <c>$ref</c> resolves within the schema or its references, and is never fetched.</summary>
 internal sealed class JsonSchema : IParsedSchema

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Helpers for JSON trees. Parsing limits the depth, so that recursive traversals are safe.</summary>
 internal static class JsonTrees

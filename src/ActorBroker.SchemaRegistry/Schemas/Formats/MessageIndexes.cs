@@ -1,6 +1,6 @@
 using Google.Protobuf.Reflection;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>The indexes with which a record selects one of the messages of its Protobuf schema.</summary>
 /// <remarks>In a descriptor, the entry type of a map is a nested message, and serializers disagree about whether it takes an index.

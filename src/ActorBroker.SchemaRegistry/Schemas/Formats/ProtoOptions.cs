@@ -3,7 +3,7 @@ using System.Text;
 using Google.Protobuf.Reflection;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Prints the options of a descriptor, built-in and custom, from their encoded form.</summary>
 /// <param name="definitions">The schemas that define the options and their types.</param>

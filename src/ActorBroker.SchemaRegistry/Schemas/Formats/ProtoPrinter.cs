@@ -2,7 +2,7 @@ using Google.Protobuf.Reflection;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Label;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Prints a descriptor as the text of a .proto, which is what a registry returns however the schema was registered.</summary>
 internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)

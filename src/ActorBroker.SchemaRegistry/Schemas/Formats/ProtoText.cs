@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Sanitizes the text of a .proto for a parser that recurses on each bracket and each part of a name.</summary>
 internal sealed partial class ProtoText

@@ -3,7 +3,7 @@ using System.Globalization;
 using Google.Protobuf.Reflection;
 using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Converts Protobuf's binary encoding to JSON, with the field names of the .proto. A map becomes a list of entries, bytes become
 /// base64, and an unknown field is named by its number.</summary>

@@ -2,7 +2,7 @@ using Google.Protobuf.Reflection;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Label;
 using static Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>Checks the rules of "Updating a Message Type" in Protobuf's guide. The package and the messages must also remain, because
 /// records refer to them.</summary>

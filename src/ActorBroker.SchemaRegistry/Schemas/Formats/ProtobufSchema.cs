@@ -3,7 +3,7 @@ using Google.Protobuf.Reflection;
 using ProtoBuf.Meta;
 using Error = ProtoBuf.Reflection.Error;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>A .proto as text, or its descriptor in base64, as serializers outside of Java send it.</summary>
 /// <remarks>The parser has no import path, and so opens no file: it knows the references, and Google's and Confluent's types.</remarks>

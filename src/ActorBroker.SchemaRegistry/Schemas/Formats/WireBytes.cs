@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using System.Text.Unicode;
 
-namespace ActorBroker.Connect.Schemas.Formats;
+namespace ActorBroker.Registry.Schemas.Formats;
 
 /// <summary>A forward-only reader of Avro's and Protobuf's primitives.</summary>
 /// <remarks>All methods fail with <see cref="FormatException"/>.</remarks>

@@ -1,4 +1,5 @@
 using ActorBroker.Messages;
+using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Connect.Schemas;
 

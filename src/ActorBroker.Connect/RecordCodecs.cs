@@ -1,10 +1,12 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Schemas;
-using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Log;
+using ActorBroker.Registry.Codecs;
+using ActorBroker.Registry.Rows;
+using ActorBroker.Registry.Schemas;
+using ActorBroker.Registry.Schemas.Formats;
 
-namespace ActorBroker.Connect.Codecs;
+namespace ActorBroker.Connect;
 
 internal enum SchemaFormat
 {

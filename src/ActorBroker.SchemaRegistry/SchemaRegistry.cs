@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Registry.Schemas;
 using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
