@@ -79,6 +79,9 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     /// <summary>Resolves the path of a certificate or key, which must be inside <see cref="ConnectOptions.SecretsFolder"/>.</summary>
     public string SecretPath(string path) => ResolveWithin([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
 
+    /// <summary>Reads a setting that is such a path.</summary>
+    internal string? OptionalSecretPath(string name) => OptionalText(name) is { } file ? SecretPath(file) : null;
+
     /// <summary>Redacts a secret from the connector's status and errors.</summary>
     /// <returns>The same text.</returns>
     public string Conceal(string secret) => MarkSecret(secret);
@@ -174,5 +177,5 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     }
 
     [GeneratedRegex(@"\{(env|file):([^{}]+)\}")]
-    private static partial Regex SecretName();
+    internal static partial Regex SecretName();
 }

@@ -47,7 +47,7 @@ internal sealed class RetryingHttpClient : IDisposable
         }
 
         _headers.TryAdd("User-Agent", "ActorBroker");
-        _authorities = _settings.OptionalText("authorities") is { } file ? _settings.SecretPath(file) : null;
+        _authorities = _settings.OptionalSecretPath("authorities");
         if (_authorities is not null && Address.Scheme != "https")
         {
             throw new ConnectorException($"the setting authorities needs TLS: begin the setting {setting} with https://");

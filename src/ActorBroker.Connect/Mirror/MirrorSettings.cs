@@ -70,7 +70,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
         var given = AuthenticationTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
 
         foreach (var name in AuthenticationSecrets) given[name] = settings.MarkSecret(settings.OptionalText(name) ?? "");
-        foreach (var name in AuthenticationFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
+        foreach (var name in AuthenticationFiles) given[name] = settings.OptionalSecretPath(name) ?? "";
         if (settings.OptionalText("https.ca.location") == "probe") given.Remove("https.ca.location");    // the system's CAs, not a file
         settings.Choice($"{OAuth}.method", "oidc");    // librdkafka requires it, so copied settings have it
         var security = ClientSecurity.Of(given);

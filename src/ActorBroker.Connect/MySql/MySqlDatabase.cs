@@ -25,26 +25,9 @@ internal sealed class MySqlDatabase(string address) : IAsyncDisposable
     /// <param name="prefix">Precedes the connection string in the setting.</param>
     public static string AddressOf(ConnectorContext context, string setting, string prefix = "")
     {
-        var (settings, example) = (context.Settings, $"{prefix}Host=db;Database=shop;Username=me;Password={{env:CONNECT_PASSWORD}}");
-        var address = new MySqlConnectionStringBuilder();
-        try
-        {
-            settings.Text(setting, $"the database, like '{example}'");
-            foreach (var (keyword, value) in ConnectionStrings.PartsOf(settings, setting, prefix)) address[keyword] = value;
-            ArgumentException.ThrowIfNullOrEmpty(address.Server);
-        }
-        catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException or InvalidOperationException
-            or OverflowException)
-        {
-            throw new ConnectorException($"the setting {setting} is not a MySqlConnector connection string, like '{example}'");
-        }
-
-        settings.MarkSecret(address.Password);
-        settings.MarkSecret(address.CertificatePassword);
-        foreach (var key in (string[])["Certificate File", "SSL Cert", "SSL Key", "SSL CA", "Server RSA Public Key File"])
-        {
-            if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
-        }
+        var address = ConnectionStrings.OfServer<MySqlConnectionStringBuilder>(
+            context.Settings, setting, prefix, "a MySqlConnector connection string",
+            files: ["Certificate File", "SSL Cert", "SSL Key", "SSL CA", "Server RSA Public Key File"]);
 
         // The driver ignores the authority in these modes.
         if (address is { SslCa.Length: > 0, SslMode: MySqlSslMode.Preferred or MySqlSslMode.Required })

@@ -13,25 +13,9 @@ internal sealed class Database(string address) : IAsyncDisposable
     /// <summary>Reads a setting that is an Npgsql connection string.</summary>
     public static string AddressOf(ConnectorContext context, string setting)
     {
-        const string Example = "Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}";
-        var settings = context.Settings;
-        var address = new NpgsqlConnectionStringBuilder();
-        try
-        {
-            settings.Text(setting, $"the database, like '{Example}'");
-            foreach (var (keyword, value) in ConnectionStrings.PartsOf(settings, setting)) address[keyword] = value;
-            ArgumentException.ThrowIfNullOrEmpty(address.Host);
-        }
-        catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException)
-        {
-            throw new ConnectorException($"the setting {setting} is not an Npgsql connection string, like '{Example}'");
-        }
-
-        settings.MarkSecret(address.Password ?? "");
-        foreach (var key in (string[])["Passfile", "SSL Certificate", "SSL Key", "Root Certificate"])
-        {
-            if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
-        }
+        var address = ConnectionStrings.OfServer<NpgsqlConnectionStringBuilder>(
+            context.Settings, setting, prefix: "", "an Npgsql connection string",
+            files: ["Passfile", "SSL Certificate", "SSL Key", "Root Certificate"]);
 
         // In these modes, Npgsql ignores the authority.
         if (!string.IsNullOrEmpty(address.RootCertificate) && address.SslMode is SslMode.Allow or SslMode.Prefer or SslMode.Require)

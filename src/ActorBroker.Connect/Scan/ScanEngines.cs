@@ -34,29 +34,12 @@ internal static partial class ScanEngines
     [GeneratedRegex("^([a-z0-9-]{1,40}):(?!//)")]
     private static partial Regex Prefix();
 
-    [GeneratedRegex("password|pwd|secret|token", RegexOptions.IgnoreCase)]
-    private static partial Regex SecretKeyword();
-
     private static string AddressOf(ConnectorSettings settings, string prefix, DbProviderFactory factory)
     {
         var address = factory.CreateConnectionStringBuilder() ?? [];
-        var keyword = "";
-        try
-        {
-            foreach (var (key, value) in ConnectionStrings.PartsOf(settings, Setting, prefix))
-            {
-                keyword = key;
-                address[key] = SecretKeyword().IsMatch(key) ? settings.MarkSecret(value) : value;
-            }
-        }
-        catch (Exception cause) when (cause is not ConnectorException)
-        {
-            // The driver's message may quote a password.
-            throw new ConnectorException(keyword.Length == 0
-                ? $"the setting {Setting} is not a connection string, like '{prefix}Data Source=db;User Id=me;Password=…'"
-                : $"the setting {Setting} has a keyword or a value that the driver of {prefix} refuses, at '{keyword}'");
-        }
-
+        ConnectionStrings.Fill(address, settings, Setting, prefix, keyword => keyword is null
+            ? $"the setting {Setting} is not a connection string, like '{prefix}Data Source=db;User Id=me;Password=…'"
+            : $"the setting {Setting} has a keyword or a value that the driver of {prefix} refuses, at '{keyword}'");
         DisablePooling(address);
         return address.ConnectionString;
     }

@@ -1,11 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Stores;
 
 /// <summary>A setting that is a server's URL with credentials, and the settings of its TLS connection.</summary>
-internal sealed partial class ServerAddress
+internal sealed class ServerAddress
 {
     private readonly string? _authorities;
     private readonly string? _certificate;
@@ -16,13 +15,12 @@ internal sealed partial class ServerAddress
         var (text, given) = (settings.Text(setting, $"the server, like '{example}'"), settings.Unresolved(setting));
 
         // A password may contain characters that have a meaning in a URL.
-        Url = given.StartsWith('{') ? text : Secret().Replace(given, found => found.Index < given.LastIndexOf('@')
+        Url = given.StartsWith('{') ? text : ConnectorSettings.SecretName().Replace(given, found => found.Index < given.LastIndexOf('@')
             ? settings.MarkSecret(Uri.EscapeDataString(settings.Resolve(found.Value)))
             : settings.Resolve(found.Value));
-        (_authorities, _certificate, _key) = (PathOf("authorities"), PathOf("certificate"), PathOf("certificate-key"));
+        _authorities = settings.OptionalSecretPath("authorities");
+        (_certificate, _key) = (settings.OptionalSecretPath("certificate"), settings.OptionalSecretPath("certificate-key"));
         if (_key is not null && _certificate is null) throw settings.Wrong("certificate-key", "needs the setting certificate");
-
-        string? PathOf(string name) => settings.OptionalText(name) is { } file ? settings.SecretPath(file) : null;
     }
 
     public string Url { get; }
@@ -53,7 +51,4 @@ internal sealed partial class ServerAddress
             return chain.Build(leaf);
         };
     }
-
-    [GeneratedRegex(@"\{(env|file):[^{}]+\}")]
-    private static partial Regex Secret();
 }

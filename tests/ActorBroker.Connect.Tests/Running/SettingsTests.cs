@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Connect.MySql;
 using ActorBroker.Connect.Postgres;
 using ActorBroker.Connect.Running;
 using Npgsql;
@@ -83,4 +84,39 @@ public sealed class SettingsTests
         Assert.Equal("a;b='c", new NpgsqlConnectionStringBuilder(Database.AddressOf(context, "from")).Password);
         Assert.Equal("not ***", context.Settings.WithoutSecrets("not a;b='c"));
     }
+
+    [Theory]
+    [InlineData("", "Password")]
+    [InlineData("", "PSW")]
+    [InlineData("", "PWD")]
+    [InlineData("", "SSL Password")]
+    [InlineData("mysql:", "Password")]
+    [InlineData("mysql:", "pwd")]
+    [InlineData("mysql:", "CertificatePassword")]
+    public void Every_password_of_a_connection_string_is_redacted(string prefix, string keyword)
+    {
+        var context = Batches.Context(".", $"from={prefix}Host=db;{keyword}=hunter2");
+
+        Assert.Contains("hunter2", AddressOf(context, prefix), StringComparison.Ordinal);
+        Assert.Equal("db refused ***", context.Settings.WithoutSecrets("db refused hunter2"));
+    }
+
+    [Theory]
+    [InlineData("", "Password=hunter2")]
+    [InlineData("", "Host=db;Password=x;hunter2")]
+    [InlineData("", "Host=db;Port=hunter2")]
+    [InlineData("", "Host=db;Port=99999999999")]
+    [InlineData("mysql:", "Password=hunter2")]
+    [InlineData("mysql:", "Host=db;hunter2=x")]
+    [InlineData("mysql:", "Host=db;SslMode=hunter2")]
+    public void A_wrong_connection_string_is_refused_without_any_of_its_text(string prefix, string text)
+    {
+        var refusal = Assert.Throws<ConnectorException>(() => AddressOf(Batches.Context(".", $"from={prefix}{text}"), prefix));
+
+        Assert.Contains($"connection string, like '{prefix}Host=db;", refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", $"{refusal}", StringComparison.Ordinal);
+    }
+
+    private static string AddressOf(ConnectorContext context, string prefix) =>
+        prefix == "" ? Database.AddressOf(context, "from") : MySqlDatabase.AddressOf(context, "from", prefix);
 }
