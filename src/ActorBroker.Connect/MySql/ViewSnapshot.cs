@@ -4,24 +4,23 @@ namespace ActorBroker.Connect.MySql;
 
 /// <summary>Reads tables from one watched view, each in one query: the first snapshot, and later the tables that cannot be read in
 /// chunks.</summary>
-/// <remarks>The stream may continue meanwhile. A row that it changes is left out. The changes of a table without a key cannot be matched
-/// with rows, so they wait in memory for its last row. If it is interrupted, the next attempt begins with a truncate event.</remarks>
+/// <remarks>The stream may continue meanwhile. A row that it changes is left out. The changes of a table without a key are
+/// <see cref="HeldChanges"/>. If it is interrupted, the next attempt begins with a truncate event.</remarks>
 internal sealed class ViewSnapshot : IAsyncDisposable
 {
-    private const long HeldBytesMax = 64 * ByteSizes.MiB;
     private readonly MySqlCapture _capture;
     private readonly SnapshotTargets _targets;
     private readonly SnapshotView _view;
     private readonly BinlogProgress _progress;
+    private readonly HeldChanges _held;
     private readonly Queue<TableRead> _reads;
     private readonly Dictionary<uint, TableRead> _readsById;
     private IAsyncEnumerator<string?[]>? _rows;
-    private long _heldBytes;
 
     public ViewSnapshot(
         MySqlCapture capture, SnapshotTargets targets, SnapshotView view, SnapshotWindow window, List<SnapshotTarget> tables)
     {
-        (_capture, _targets, _view, _progress) = (capture, targets, view, capture.Progress);
+        (_capture, _targets, _view, _progress, _held) = (capture, targets, view, capture.Progress, new(capture));
         _reads = new(tables.Select(target => new TableRead(target, window.RowsOf(target.Found.Name)) { At = _progress[target.Table] }));
         _readsById = _reads.ToDictionary(read => read.Target.Table.Id);
     }
@@ -31,8 +30,7 @@ internal sealed class ViewSnapshot : IAsyncDisposable
 
     /// <summary>Whether the stream must not continue, because no more changes can wait, or the events of an outbox would overtake each
     /// other.</summary>
-    public bool HoldsStream =>
-        _heldBytes > HeldBytesMax || Current is { IsOutbox: true } || (_reads.TryPeek(out var read) && read.HasAllRows);
+    public bool HoldsStream => _held.IsFull || Current is { IsOutbox: true } || (_reads.TryPeek(out var read) && read.HasAllRows);
 
     public bool Includes(SourceTable table) => _readsById.ContainsKey(table.Id);
 
@@ -43,13 +41,12 @@ internal sealed class ViewSnapshot : IAsyncDisposable
         var found = read.Target.Found;
         if (found.Key is [])
         {
-            read.Held.Enqueue(change);
-            _heldBytes += Change.BytesOf(change.Before) + Change.BytesOf(change.After);
+            _held.Add(change);
             return true;
         }
 
         var key = SnapshotWindow.KeyOf(found, change.After ?? change.Before!);
-        if (!read.Changed.ContainsKey(key)) _heldBytes += Change.BytesOf([key, key]);
+        if (!read.Changed.ContainsKey(key)) _held.Count(Change.BytesOf([key, key]));
         read.Changed[key] = null;
         return false;
     }
@@ -93,9 +90,9 @@ internal sealed class ViewSnapshot : IAsyncDisposable
     private async Task<bool> TryFinishAsync(TableRead read, CancellationToken ct)
     {
         if (!read.HasAllRows && !await TryAddAllRowsAsync(read, ct)) return false;
-        while (!_progress.Batch.IsFull && read.Held.TryDequeue(out var change)) _capture.Add(change);
-        if (read.Held.Count == 0) _progress[read.Target.Table] = read.At with { IsDone = true, After = null };
-        return read.Held.Count == 0;
+        if (!_held.Publish(read.Target.Table)) return false;
+        _progress[read.Target.Table] = read.At with { IsDone = true, After = null };
+        return true;
     }
 
     private async Task<bool> TryAddAllRowsAsync(TableRead read, CancellationToken ct)
@@ -126,8 +123,6 @@ internal sealed class ViewSnapshot : IAsyncDisposable
     {
         /// <summary>Whatever else changes the table's position ends this read.</summary>
         public required SnapshotPosition At { get; set; }
-
-        public Queue<Change> Held { get; } = [];
 
         public bool HasAllRows { get; set; }
     }

@@ -4,25 +4,23 @@ namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Reads a table without a key while the changes of the other tables keep streaming.</summary>
 /// <remarks>Its rows cannot be matched with changes, so they all come from one <see cref="DatabaseView"/>. The changes that this view has
-/// are skipped, and the others wait in memory for its last row. If anything interferes, the next attempt begins with a truncate
+/// are skipped, and the others are <see cref="HeldChanges"/>. If anything interferes, the next attempt begins with a truncate
 /// event.</remarks>
 internal sealed class KeylessSnapshot(CaptureContext capture, SourceTable table) : IAsyncDisposable
 {
-    private const long HeldBytesMax = 64 * ByteSizes.MiB;
     private readonly DatabaseView _view = new(capture.Settings, capture.Clock);
     private readonly WalProgress _progress = capture.Progress;
-    private readonly Queue<Change> _held = [];
+    private readonly HeldChanges _held = new(capture);
     private SnapshotPosition _at = capture.Progress[table];
     private Func<uint, bool> _isInView = _ => false;
     private ChangeOrigin? _origin;
     private ulong _watermark;
-    private long _heldBytes;
     private bool _hasAllRows;
 
     public SourceTable Table => table;
 
     /// <summary>Whether the stream must not continue, because no more changes can wait.</summary>
-    public bool HoldsStream => _heldBytes > HeldBytesMax || _hasAllRows;
+    public bool HoldsStream => _held.IsFull || _hasAllRows;
 
     /// <summary>Every change of the table that was streamed so far must be visible.</summary>
     public async Task BeginAsync(CancellationToken ct)
@@ -36,9 +34,7 @@ internal sealed class KeylessSnapshot(CaptureContext capture, SourceTable table)
     public bool TryTake(in Change change)
     {
         if (change.Table.Id != table.Id || table.IsOutbox) return false;
-        if (_isInView(change.Origin.Transaction!.Value)) return true;
-        _held.Enqueue(change);
-        _heldBytes += Change.BytesOf(change.Before) + Change.BytesOf(change.After);
+        if (!_isInView(change.Origin.Transaction!.Value)) _held.Add(change);
         return true;
     }
 
@@ -51,10 +47,9 @@ internal sealed class KeylessSnapshot(CaptureContext capture, SourceTable table)
         // Before the watermark, more changes that the view has may arrive.
         if (reached <= _watermark) return HoldsStream;
         if (!_hasAllRows && !await TryEmitRowsAsync(ct)) return true;
-        if (!_hasAllRows) return false;
-        while (!_progress.Batch.IsFull && _held.TryDequeue(out var change)) capture.Add(change);
-        if (_held.Count == 0 && IsUndisturbed()) _progress[table] = _at with { IsDone = true };
-        return _held.Count == 0;
+        if (!_hasAllRows || !_held.Publish(table)) return false;
+        if (IsUndisturbed()) _progress[table] = _at with { IsDone = true };
+        return true;
     }
 
     public ValueTask DisposeAsync() => _view.DisposeAsync();
