@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -85,7 +84,7 @@ internal static class Infinities
         string[] pointers = [.. headers!.Where(header => header.Key == Header).Select(PointerOf)];
         foreach (var pointer in RowChange.IsPlainRow(headers) ? pointers : JsonNulls.Below(pointers, image))
         {
-            MakeInfinite(pointer.Split('/').Skip(1).Aggregate<string, JsonNode?>(row, Child));
+            MakeInfinite(JsonNulls.Follow(row, pointer));
         }
     }
 
@@ -126,14 +125,6 @@ internal static class Infinities
             : Differences(type.Fields[at].Type, part, others[at], pointer + JsonNulls.PointerTo(type.Fields[at].Name))),
         (DateTime or DateOnly, _) when !one.Equals(other) => [pointer],
         _ => [],
-    };
-
-    private static JsonNode? Child(JsonNode? parent, string step) => parent switch
-    {
-        JsonObject fields => fields[JsonNulls.NameOf(step)],
-        JsonArray items when int.TryParse(step, NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at < items.Count =>
-            items[at],
-        _ => null,
     };
 
     private static void MakeInfinite(JsonNode? value)

@@ -93,12 +93,15 @@ internal static class JsonNulls
     /// <summary>Replaces the null at each pointer with a mark. Ignores a pointer that does not lead to a null.</summary>
     public static void Mark(JsonNode root, string[] pointers)
     {
-        foreach (var pointer in pointers)
-        {
-            var node = root;
-            var steps = pointer.Split('/');
-            for (var i = 1; i < steps.Length && node is not null; i++) node = Step(node, steps[i], isLast: i == steps.Length - 1);
-        }
+        foreach (var pointer in pointers) Follow(root, pointer, marksNull: true);
+    }
+
+    /// <returns>The node at a pointer, or null.</returns>
+    public static JsonNode? Follow(JsonNode? node, string pointer, bool marksNull = false)
+    {
+        var steps = pointer.Split('/');
+        for (var i = 1; i < steps.Length && node is not null; i++) node = Step(node, steps[i], marksNull && i == steps.Length - 1);
+        return node;
     }
 
     /// <summary>The pointers to the marks in a node.</summary>
@@ -120,14 +123,14 @@ internal static class JsonNulls
 
     private static JsonValue NewMark() => JsonValue.Create(Null)!;
 
-    private static JsonNode? Step(JsonNode parent, string step, bool isLast)
+    private static JsonNode? Step(JsonNode parent, string step, bool marksNull)
     {
         var name = NameOf(step);
         return parent switch
         {
-            JsonObject fields when fields.ContainsKey(name) => isLast ? fields[name] ??= NewMark() : fields[name],
+            JsonObject fields when fields.ContainsKey(name) => marksNull ? fields[name] ??= NewMark() : fields[name],
             JsonArray items when int.TryParse(step, NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at < items.Count =>
-                isLast ? items[at] ??= NewMark() : items[at],
+                marksNull ? items[at] ??= NewMark() : items[at],
             _ => null,
         };
     }

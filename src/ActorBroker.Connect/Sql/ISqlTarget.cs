@@ -48,7 +48,8 @@ internal interface ISqlTarget : IAsyncDisposable
     /// <summary>Adds missing columns, and widens those that the sink created. Call it before the methods that take rows.</summary>
     Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct);
 
-    Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct);
+    async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
+        await SelectAsync(table, "1", key, values, ct) is not null;
 
     /// <summary>Evaluates expressions for the row <c>t</c> that has a key. Call <see cref="DescribeAsync"/> first.</summary>
     /// <returns>Null if there is no such row.</returns>

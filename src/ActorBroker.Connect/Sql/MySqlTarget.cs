@@ -87,9 +87,6 @@ internal sealed partial class MySqlTarget : ISqlTarget
     public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct) =>
         _shape = await GrantedAsync(() => _schema.PrepareAsync(table, columns, ct));
 
-    public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
-        await RunAsync($"SELECT 1 FROM {Quote(table)} WHERE {Match(key, values)}", ct) is [_, ..];
-
     public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct) =>
         (await RunAsync($"SELECT {expressions} FROM {Quote(table)} t WHERE {Match(key, values)}", ct)).FirstOrDefault();
 

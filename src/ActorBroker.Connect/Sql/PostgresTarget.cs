@@ -77,10 +77,6 @@ internal sealed class PostgresTarget : ISqlTarget
         }
     }
 
-    public async Task<bool> ContainsAsync(string table, SqlKey key, SqlRow values, CancellationToken ct) =>
-        await QueryAsync($"SELECT 1 FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}", ct, JsonOf([values]))
-            is [_, ..];
-
     public async Task<string?[]?> SelectAsync(string table, string expressions, SqlKey key, SqlRow values, CancellationToken ct)
     {
         var sql = $"SELECT {expressions} FROM {Quote(table)} t, {InputRowsSql(key.Names)} WHERE {KeyMatchSql(key)}";
