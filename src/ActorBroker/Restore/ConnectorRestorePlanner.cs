@@ -1,9 +1,9 @@
-using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Controller.Commands;
+using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Restore;
@@ -18,9 +18,6 @@ internal sealed class ConnectorRestorePlanner(
 {
     /// <summary>The third part of the names of the connectors' topics: <c>__connect.GROUP.positions.NAME.LINEAGE</c>.</summary>
     public const string Descriptions = "descriptions", Resources = "resources", Positions = "positions";
-
-    /// <summary>A key that is among the stored offsets of every sink, and of no source.</summary>
-    private const string SinkOffsetKey = "tasks";
 
     private Dictionary<string, SnapshotTopic> _lost = [];
 
@@ -94,20 +91,18 @@ internal sealed class ConnectorRestorePlanner(
     private async Task<string> PlanConnectorAsync(string prefix, string name, string kind, JsonObject description)
     {
         var (topic, offsetsId) = ($"{prefix}.{Positions}.{name}.", TextOf(description["lineage"]));
-        var offsets = await ReadAsync(topic + offsetsId, 0) ?? [];
+        var state = new StoredState([.. await ReadAsync(topic + offsetsId, 0) ?? []]);
         if (kind == "link")
         {
-            // Drops the link's record of how far it has audited compacted topics, which may cover offsets that are copied again.
-            Add(topic + offsetsId, offsets.Where(each => !each.Key.StartsWith("checked ", StringComparison.Ordinal)).ToDictionary());
+            Add(topic + offsetsId, LinkEntries.AfterRestore(state).Texts.ToDictionary());
             return "it continues at the end of each copy";
         }
 
         offsetsId = Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes($"{source.ClusterId} {offsetsId}")));
         description["lineage"] = offsetsId;
-        if (offsets.ContainsKey(SinkOffsetKey))
+        if (state.Has(SinkState.Tasks))
         {
-            var kept = offsets.Where(each => !DescribesTarget(each.Key));
-            Add(topic + offsetsId, kept.ToDictionary(each => each.Key, each => ClampToEnd(each.Key, each.Value)));
+            Add(topic + offsetsId, SinkState.AfterRestore(state, ends).Texts.ToDictionary());
             return "it repeats the records since its last snapshot, and its target keeps any that the restored topics lack"
                 + (kind is "elasticsearch" or "opensearch" ? ". If they lack some, fill a new index: versions are offsets" : "");
         }
@@ -121,17 +116,6 @@ internal sealed class ConnectorRestorePlanner(
 
         return "it starts as after a reset, so it delivers again what its source still has";
     }
-
-    /// <summary>The batch in flight, and how far a SQL sink has written each table, hold only for the old lineage.</summary>
-    private bool DescribesTarget(string name) => name.Split(' ') switch
-    {
-        ["writing", _] => true,
-        ["note", var partition, "in", ..] => ends.ContainsKey(partition),
-        _ => false,
-    };
-
-    private string ClampToEnd(string name, string value) => ends.GetValueOrDefault(name) is { } end
-        && long.TryParse(value, CultureInfo.InvariantCulture, out var offset) && offset > end ? $"{end}" : value;
 
     private void Add(string topic, Dictionary<string, string>? values)
     {
