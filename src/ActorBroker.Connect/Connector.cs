@@ -15,6 +15,12 @@ public abstract class Connector : IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>Brings the state of an earlier release up to date. The changes are stored before a run reads anything.</summary>
+    /// <param name="old">The entries that an earlier release has written. They stay among those until they change.</param>
+    internal virtual void Migrate(StateEditor state, StateView old)
+    {
+    }
+
     /// <summary>Releases connections and files.</summary>
     protected virtual ValueTask CloseAsync() => ValueTask.CompletedTask;
 }

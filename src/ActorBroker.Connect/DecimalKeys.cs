@@ -1,3 +1,4 @@
+using ActorBroker.Messages;
 using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect;
@@ -7,19 +8,21 @@ namespace ActorBroker.Connect;
 /// <remarks>That holds only for the built-in sources, which send a truncate event when a key moves to another partition.</remarks>
 internal static class DecimalKeys
 {
+    private static readonly StateFamily<TopicPartition, bool> Found =
+        new("decimal keys of ", KeyFormat.Partition, StateFormat.Flag, StateLifetime.UntilReset);
+
     /// <param name="rows">Of one partition.</param>
     /// <param name="sinkState">Remembers the result, because a tombstone has no header.</param>
-    public static bool AreIn(IEnumerable<RowChange> rows, IDictionary<string, string> sinkState)
+    public static bool AreIn(IEnumerable<RowChange> rows, StateEditor sinkState)
     {
-        var note = $"decimal keys of {rows.First().Record.TopicPartition}";
+        var note = Found[rows.First().Record.TopicPartition];
         var last = rows.LastOrDefault(row => row is { Record.Value: not null, Action: not RowAction.Truncate });
-        if (last is not null && HasOne(last)) sinkState[note] = "true";
-        return sinkState.ContainsKey(note);
+        if (last is not null && HasOne(last)) sinkState[note] = true;
+        return sinkState[note];
     }
 
     /// <summary>Whether an earlier batch of any of the topic's partitions has had such keys.</summary>
-    public static bool WereIn(string topic, IDictionary<string, string> sinkState) => sinkState.Keys.Any(note =>
-        note.StartsWith("decimal keys of ", StringComparison.Ordinal) && note[..note.LastIndexOf('-')] == $"decimal keys of {topic}");
+    public static bool WereIn(string topic, StateView sinkState) => sinkState.KeysOf(Found).Exists(partition => partition.Topic == topic);
 
     private static bool HasOne(RowChange row)
     {

@@ -31,6 +31,9 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>State that the sink keeps between batches. Changes are stored with this batch's offsets.</summary>
     public IDictionary<string, string> Notes { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The <see cref="Notes"/>, by their declared entries.</summary>
+    internal StateEditor State => field ??= new(Notes);
+
     internal Func<string, string> Route { get; init; } = topic => topic;
 
     /// <summary>The targets of records that are routed by a field. A delete may be in the batch once for each target.</summary>

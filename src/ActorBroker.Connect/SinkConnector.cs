@@ -43,9 +43,8 @@ public abstract class SinkConnector : Connector
     internal virtual Task CheckServerAsync(CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Whether a target may still have rows of a partition from before a reset of the offsets.</summary>
-    /// <param name="earlierState">See <see cref="Running.SinkReset.IndexPrefix"/>.</param>
-    internal virtual Task<bool> HasRowsAsync(
-        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+    /// <param name="earlierState">See <see cref="Running.SinkReset.Indexes"/>.</param>
+    internal virtual Task<bool> HasRowsAsync(string target, TopicPartition partition, StateEditor earlierState, CancellationToken ct) =>
         Task.FromResult(KeepsCurrentRows);
 
     /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly.</summary>
@@ -53,8 +52,14 @@ public abstract class SinkConnector : Connector
     /// <param name="target">A target, with the task's partitions that feed it.</param>
     /// <returns>Null unless rows wait. The status shows it until the next call.</returns>
     internal virtual Task<Running.RowWait?> CheckAsync(
-        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct) =>
+        StateEditor sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct) =>
         Task.FromResult<Running.RowWait?>(null);
+
+    /// <summary>Release 1.0 stored no task count.</summary>
+    internal sealed override void Migrate(StateEditor state, StateView old)
+    {
+        if (!state.Has(SinkState.Tasks)) state[SinkState.IsOfFirstRelease] = true;
+    }
 }
 
 /// <summary>How records are batched for a sink.</summary>

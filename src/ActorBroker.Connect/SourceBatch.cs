@@ -16,10 +16,13 @@ public sealed class SourceBatch
     public IReadOnlyList<ProducerRecord<byte[], byte[]>> Records => _records;
 
     /// <summary>Changed source offsets, in a format of the connector's choice that operators can see. Null deletes one.</summary>
-    public IDictionary<string, string?> Positions { get; } = new Dictionary<string, string?>();
+    public IDictionary<string, string?> Positions => Changes;
 
     /// <summary>Whether the batch is large enough to emit.</summary>
     public bool IsFull => _records.Count + Rejections.Count >= RecordsEnough || _bytes >= BytesEnough;
+
+    /// <summary>The <see cref="Positions"/>, by their declared entries.</summary>
+    internal StateChanges Changes { get; } = [];
 
     internal List<Rejection> Rejections { get; } = [];
 

@@ -20,7 +20,7 @@ public abstract class SourceConnector : Connector
 
     /// <summary>Reads the offsets from before a reset, as long as they are still stored. The string argument is the ID of that set of
     /// offsets (its lineage); each reset starts a set with a new ID. Null outside a worker.</summary>
-    internal Func<string, CancellationToken, Task<IReadOnlyDictionary<string, string>>>? ReadOffsetsOf { get; set; }
+    internal Func<string, CancellationToken, Task<StoredState>>? ReadOffsetsOf { get; set; }
 
     /// <summary>Names the internal topic that the source may create for state that is too large for its offsets. The topic outlasts a
     /// reset. Null outside a worker.</summary>
@@ -41,11 +41,11 @@ public abstract class SourceConnector : Connector
 
     /// <summary>Called with each measurement while the source is paused or failing, because the evidence of a loss can vanish.</summary>
     /// <exception cref="LostChangesException">The server cannot continue from the offsets.</exception>
-    internal virtual Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct) => Task.CompletedTask;
+    internal virtual Task CheckPositionAsync(StateView state, CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>The tables that the stored offsets show the source to have captured.</summary>
-    internal virtual IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => [];
+    internal virtual IEnumerable<string> TablesIn(StateView state) => [];
 
     /// <summary>Cleans up with the stored offsets at hand, which record what the connector created.</summary>
-    internal virtual Task RemoveAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct) => RemoveAsync(ct);
+    internal virtual Task RemoveAsync(StateView state, CancellationToken ct) => RemoveAsync(ct);
 }

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Running;
+using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Tables;
@@ -38,7 +39,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
     {
         // A second connector for the topic would let retention delete records that the first one's table still needs.
         if (context.Name != TableNames.ConnectorOf(_topic, _topicId)) throw new ConnectorException($"only {Explanation}");
-        await log.CommitAsync([], [], new Dictionary<string, string?>(), 0, ct);
+        await log.CommitAsync([], [], [], 0, ct);
         await using var run = new TableRun(tableContext, context, log, new(Worker));
         while (true)
         {
@@ -50,7 +51,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         }
     }
 
-    public override async Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct)
+    public override async Task<LagMeasured> MeasureAsync(StoredState state, CancellationToken ct)
     {
         const string Unit = "records";
         if (await FindAsync(ct) is not var (topic, options))
@@ -59,14 +60,14 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
             var alarm = await IsHiddenAsync(ct) || await FindAsync(ct) is not null
                 ? null
                 : $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
-            return new(new(0, Unit, alarm), positions) { IsDisabled = true };
+            return new(new(0, Unit, alarm), state) { IsDisabled = true };
         }
 
-        if (!options.IsEnabled) return new(null, positions) { IsDisabled = true };
+        if (!options.IsEnabled) return new(null, state) { IsDisabled = true };
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
-        var offsets = TableNames.ParseOffsets(positions.GetValueOrDefault(TableNames.OffsetsEntry));
-        var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, positions.GetValueOrDefault(TableRun.AlarmEntry));
-        return new(lag, positions, options.CommitInterval) { Losses = KnownLosses.AlarmOf(context.Name, positions) };
+        var offsets = state[TableWriterState.Offsets];
+        var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, state[TableWriterState.Alarm]);
+        return new(lag, state, options.CommitInterval) { Losses = KnownLosses.AlarmOf(context.Name, state) };
     }
 
     public override Task RemoveAsync(CancellationToken ct) => tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Running;
+using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Tables;
@@ -12,16 +13,12 @@ namespace ActorBroker.Tables;
 internal sealed class TableRun(TableContext tableContext, ConnectorContext context, ConnectorTransactions log, TopicSources sources)
     : IAsyncDisposable
 {
-    public const string AlarmEntry = "alarm";
     public static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
     /// <summary>The offsets up to which retention may delete are updated only once in this many commit intervals, because that changes the
     /// cluster's metadata.</summary>
     private const int IntervalsPerRelease = 5;
 
-    /// <summary>Has the time of the last notice that repeats a known loss. The status then leaves such notices out, so that
-    /// the losses can be accepted. A restore drops this entry with the losses, and the status shows the notices instead.</summary>
-    private const string LossNoticeEntry = "loss notice";
     private static readonly TimeSpan MetadataCheckInterval = TimeSpan.FromMinutes(5);
     private readonly StoredTables _stored = new(tableContext.Store, context.Name);
     private readonly RecordCodecs _codecs = new(context.Client);
@@ -65,7 +62,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
         var alarm = TableAlarms.Join(
             AlarmOf(table, options, ends), _background.Alarm, await AlarmWithRemedyAsync(table, options.Topic, ct));
-        await log.CommitAsync([], [], new Dictionary<string, string?> { [AlarmEntry] = alarm }, 0, ct);
+        await log.CommitAsync([], [], new() { [TableWriterState.Alarm] = alarm }, 0, ct);
         return table.Version != version ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
     }
 
@@ -86,7 +83,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private async Task<string?> AlarmWithRemedyAsync(TableWriter table, string topic, CancellationToken ct)
     {
         var (keys, alarms) = (table.State.Keys, table.State.Alarms);
-        var alarm = table.AlarmOf(withLosses: !log.Positions.ContainsKey(LossNoticeEntry));
+        var alarm = table.AlarmOf(withLosses: !log.State.Has(TableWriterState.LossNoticedAtMs));
         if ((keys.Alarm ?? alarms.Cells ?? alarms.Retired) is null) return alarm;
         if (await sources.FindAsync([topic], ct) is not [var first, ..] tables) return alarm;
         return $"{alarm}. To read the source again, run " + (keys.NeedsTruncate
@@ -140,7 +137,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private async Task ContinueAsync(TableOptions options, CancellationToken ct)
     {
         var restores = await _stored.ReadRestoresAsync(ct);
-        if (log.Positions.TryGetValue(TableNames.MetadataEntry, out var url))
+        if (log.State[TableWriterState.Metadata] is { } url)
         {
             _table = await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
         }
@@ -205,21 +202,21 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private async Task CommitAsync(TableWriter table, TableOptions options, TableBatch? batch, CancellationToken ct)
     {
         var version = await table.PrepareAsync(options.SnapshotRetention, ct);
-        Dictionary<string, string?> entries = new()
+        StateChanges entries = new()
         {
-            [TableNames.MetadataEntry] = version.MetadataUrl,
-            [TableNames.OffsetsEntry] = string.Join(',', table.Offsets),
-            [TableNames.RowsEntry] = $"{table.RowCount}",
-            [TableNames.FilesEntry] = $"{table.Files.Count()}",
-            [TableNames.BytesEntry] = $"{table.Files.Sum(file => file.Bytes)}",
-            [TableNames.CommittedEntry] = $"{table.Metadata.UpdatedMs}",
-            [TableNames.ModeEntry] = table.Metadata.Layout.ModeName,
-            [TableNames.PartitioningEntry] = table.State.Partitioning is { Setting: [_, ..] setting, Problem: null }
+            [TableWriterState.Metadata] = version.MetadataUrl,
+            [TableWriterState.Offsets] = table.Offsets,
+            [TableWriterState.Rows] = table.RowCount,
+            [TableWriterState.Files] = table.Files.Count(),
+            [TableWriterState.Bytes] = table.Files.Sum(file => file.Bytes),
+            [TableWriterState.CommittedAtMs] = table.Metadata.UpdatedMs,
+            [TableWriterState.Mode] = table.Metadata.Layout.ModeName,
+            [TableWriterState.Partitioning] = table.State.Partitioning is { Setting: [_, ..] setting, Problem: null }
                 ? setting
                 : table.Metadata.Layout.Partitioning,
         };
-        foreach (var (cause, text) in _losses) entries[KnownLosses.NameOf(cause, options.Topic)] = text;
-        if (_losses.Count > 0) entries[LossNoticeEntry] = $"{table.State.Alarms.NoticedAtMs}";
+        foreach (var (cause, text) in _losses) entries[KnownLosses.All[new(cause, options.Topic)]] = text;
+        if (_losses.Count > 0) entries[TableWriterState.LossNoticedAtMs] = table.State.Alarms.NoticedAtMs;
         _losses.Clear();
         await log.CommitAsync([], batch?.Rejections ?? [], entries, batch?.Accepted ?? 0, ct);
         _mayNeedMerge = true;

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.IO.Enumeration;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Client.Links;
 using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Administration.Lineage;
@@ -45,21 +45,12 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
         return all;
     }
 
-    /// <summary>A link's status has the entries <c>topic NAME</c> = <c>STATE LAG DETAIL</c>. A promoted topic is not copied.</summary>
-    private static Dictionary<string, long?> CopiesOf(IReadOnlyDictionary<string, string> progress)
-    {
-        Dictionary<string, long?> copies = [];
-        foreach (var (key, value) in progress)
-        {
-            if (key.Split(' ') is ["topic", var topic] && value.Split(' ', 3) is [var state and not "Promoted", var number, _]
-                && long.TryParse(number, CultureInfo.InvariantCulture, out var lag))
-            {
-                copies[topic] = lag > 0 || state == "Following" ? lag : null;
-            }
-        }
+    /// <summary>The lag of each topic that a link copies. A promoted topic is not copied.</summary>
+    private static Dictionary<string, long?> CopiesOf(IReadOnlyDictionary<string, string> status) => TopicProgress.ParseAll(status)
+        .Where(each => each.Value.State != LinkState.Promoted)
+        .ToDictionary(each => each.Key, each => KnownLagOf(each.Value));
 
-        return copies;
-    }
+    private static long? KnownLagOf(TopicProgress topic) => topic is { Lag: > 0 } or { State: LinkState.Following } ? topic.Lag : null;
 
     /// <summary>Whether a sink's wildcards skip the topic.</summary>
     private static bool NeedsFullName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null

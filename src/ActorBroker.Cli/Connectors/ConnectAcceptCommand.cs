@@ -24,11 +24,11 @@ internal static class ConnectAcceptCommand
 
             // The status of a stopped source shows only the stop, so the operator has not seen its other losses.
             string[]? subjects = only is not null ? [only, RouteTemplate.TopicOf(connector.Name, only)]
-                : losses.ContainsKey(KnownLosses.Stop) ? [KnownLosses.SubjectOf(KnownLosses.Stop)]
+                : losses.ContainsKey(Loss.Stop) ? [Loss.Stop.Subject]
                 : null;
-            var chosen = losses.Where(loss => subjects?.Contains(KnownLosses.SubjectOf(loss.Key)) != false).ToDictionary();
-            var isDeletion = chosen.Keys.All(KnownLosses.IsHeld);
-            chosen = chosen.Where(loss => KnownLosses.IsHeld(loss.Key) == isDeletion).ToDictionary();
+            var chosen = losses.Where(loss => subjects?.Contains(loss.Key.Subject) != false).ToDictionary();
+            var isDeletion = chosen.Keys.All(loss => loss.HoldsDeletes);
+            chosen = chosen.Where(loss => loss.Key.HoldsDeletes == isDeletion).ToDictionary();
             var others = SubjectsOf(losses.Keys.Except(chosen.Keys));
             if (chosen.Count == 0)
             {
@@ -42,6 +42,6 @@ internal static class ConnectAcceptCommand
         });
     }
 
-    private static string SubjectsOf(IEnumerable<string> losses) =>
-        string.Join(", ", losses.Select(KnownLosses.SubjectOf).Distinct().Order(StringComparer.Ordinal));
+    private static string SubjectsOf(IEnumerable<Loss> losses) =>
+        string.Join(", ", losses.Select(loss => loss.Subject).Distinct().Order(StringComparer.Ordinal));
 }

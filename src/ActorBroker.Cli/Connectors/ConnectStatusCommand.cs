@@ -7,6 +7,7 @@ using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Scan;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Cli.Connectors;
 
@@ -40,7 +41,7 @@ internal static class ConnectStatusCommand
                     new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
                 if (status?.Lag?.Waiting is { } waiting) errors.Add($"{connector.Name}: {waiting}");
                 if (connector.Kind != ScanSource.Kind || context.Get(name) is null) continue;
-                errors.InsertRange(0, DescribeTables(await admin.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation), all[^1]));
+                errors.InsertRange(0, DescribeTables(await admin.Catalog.ReadStateAsync(connector, ct: context.Cancellation), all[^1]));
             }
 
             context.List(table, all, json => json);
@@ -73,12 +74,10 @@ internal static class ConnectStatusCommand
     };
 
     /// <summary>Adds a scan's tables to its JSON, and returns a line for each.</summary>
-    private static IEnumerable<string> DescribeTables(ImmutableDictionary<string, string> offsets, JsonObject status)
+    private static IEnumerable<string> DescribeTables(StateView state, JsonObject status)
     {
-        var tables = offsets.Where(each => each.Key.StartsWith(ScanPosition.Prefix, StringComparison.Ordinal))
-            .Select(each => (Name: each.Key[ScanPosition.Prefix.Length..], At: ScanPosition.Parse(each.Value)))
-            .Where(each => !offsets.ContainsKey(ScanPosition.DeselectedPrefix + each.Name))
-            .OrderBy(each => each.Name, StringComparer.Ordinal).ToList();
+        List<(string Name, ScanPosition At)> tables =
+            state.EntriesOf(ScanPosition.All).FindAll(each => !state[ScanPosition.Deselected[each.Key]]);
         status["tables"] = new JsonArray(
             [.. tables.Select(each => new JsonObject { ["table"] = each.Name, ["rows"] = each.At.Rows, ["repaired"] = each.At.Repaired })]);
         return tables.Select(each => $"{each.Name}: {MessageFormat.Count(each.At.Rows, "row")}"

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Messages.Connectors;
 using VerifyJob = ActorBroker.Connect.Verification.VerifyJob;
 
 namespace ActorBroker.Cli.Connectors;
@@ -91,23 +92,22 @@ internal sealed class ConnectVerifyCommand(CommandContext context, ConnectorCata
     /// <returns>Whether the job is done.</returns>
     private async Task<bool> PrintAsync(ConnectorDescription job)
     {
-        var offsets = await catalog.ReadPositionsAsync(job, ct: context.Cancellation);
-        foreach (var (_, json) in offsets.Where(each => each.Key.StartsWith(VerifyJob.ResultOffset, StringComparison.Ordinal))
-            .OrderBy(each => each.Key, StringComparer.Ordinal))
+        var offsets = await catalog.ReadStateAsync(job, ct: context.Cancellation);
+        foreach (var (_, json) in offsets.EntriesOf(VerifyJob.Results))
         {
             // A job that has moved to another worker repeats its results.
-            var result = JsonNode.Parse(json)!.AsObject();
+            var result = JsonNode.Parse(json!)!.AsObject();
             if (_printed.Add($"{result["copy"]} {result["source"]} {result["error"]}")) Print(result);
         }
 
         await context.Output.FlushAsync(context.Cancellation);
-        if (offsets.TryGetValue(VerifyJob.ErrorOffset, out var error))
+        if (offsets[VerifyJob.Error] is { } error)
         {
             throw new CliException($"connector {job.Settings[VerifyJob.ConnectorSetting]} is not verified: {error}");
         }
 
-        if (offsets.ContainsKey(VerifyJob.DoneOffset)) return true;
-        if (offsets.TryGetValue(VerifyJob.StepOffset, out var step)) _progress.Report(step);
+        if (offsets[VerifyJob.IsDone]) return true;
+        if (offsets[VerifyJob.Step] is { } step) _progress.Report(step);
         return false;
     }
 

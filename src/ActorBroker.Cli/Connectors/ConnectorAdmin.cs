@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Cli.Connectors;
 
@@ -61,17 +62,17 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
 
     /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
     /// <param name="accepted">The <see cref="KnownLosses"/> to end.</param>
-    public async Task ChangeAsync(ConnectorDescription connector, Dictionary<string, string>? accepted = null)
+    public async Task ChangeAsync(ConnectorDescription connector, Dictionary<Loss, string>? accepted = null)
     {
         var old = await FindAsync(connector.Name);
-        var before = await catalog.ReadPositionsAsync(old, ct: context.Cancellation);
+        var before = await catalog.ReadStateAsync(old, ct: context.Cancellation);
         connector = await WithSettingsAsync(connector, old);
         if (accepted is not null) await EndLossesAsync(connector, old, accepted.Keys);
         var (stored, error) = await PutAsync(connector);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
             ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
-        if (isUndone) await UndoAsync(old, before.GetValueOrDefault(KnownLosses.Stop), accepted ?? []);
+        if (isUndone) await UndoAsync(old, before[KnownLosses.Stop], accepted ?? []);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
         if (error is not null)
         {
@@ -80,9 +81,9 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         }
     }
 
-    public async Task<Dictionary<string, string>> LossesAsync(ConnectorDescription connector) =>
+    public async Task<Dictionary<Loss, string>> LossesAsync(ConnectorDescription connector) =>
         (await (await CopiesOfAsync(connector)).ReadWithOffsetsAsync(waitsForTransactions: true, context.Cancellation))
-        .Where(offset => KnownLosses.IsLoss(offset.Key)).ToDictionary();
+        .EntriesOf(KnownLosses.All).ToDictionary(each => each.Key, each => each.Value!);
 
     public async Task DeleteAsync(ConnectorDescription connector)
     {
@@ -111,7 +112,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
 
     /// <summary>A running connector would not notice the end of a loss, and so would not store the same one a second time.</summary>
-    private async Task EndLossesAsync(ConnectorDescription connector, ConnectorDescription old, IEnumerable<string> names)
+    private async Task EndLossesAsync(ConnectorDescription connector, ConnectorDescription old, IEnumerable<Loss> losses)
     {
         if (!await TryPauseAsync(connector))
         {
@@ -121,17 +122,17 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         }
 
         var copies = await CopiesOfAsync(connector);
-        foreach (var name in names) await copies.WriteWithOffsetAsync(name, null, context.Cancellation);
+        foreach (var loss in losses) await copies.WriteWithOffsetAsync(loss, null, context.Cancellation);
     }
 
     /// <param name="stop">From before the change. One that the new settings caused says nothing about the server of the old ones.</param>
-    private async Task UndoAsync(ConnectorDescription old, string? stop, Dictionary<string, string> accepted)
+    private async Task UndoAsync(ConnectorDescription old, string? stop, Dictionary<Loss, string> accepted)
     {
         var copies = await CopiesOfAsync(old);
-        foreach (var (name, text) in accepted) await copies.WriteWithOffsetAsync(name, text, context.Cancellation);
-        if (stop is null && !accepted.ContainsKey(KnownLosses.Stop) && (await LossesAsync(old)).ContainsKey(KnownLosses.Stop))
+        foreach (var (loss, text) in accepted) await copies.WriteWithOffsetAsync(loss, text, context.Cancellation);
+        if (stop is null && !accepted.ContainsKey(Loss.Stop) && (await LossesAsync(old)).ContainsKey(Loss.Stop))
         {
-            await EndLossesAsync(old, old, [KnownLosses.Stop]);
+            await EndLossesAsync(old, old, [Loss.Stop]);
         }
 
         await catalog.PutAsync(old, context.Cancellation);

@@ -7,6 +7,7 @@ using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Cli.Migration;
 
@@ -108,8 +109,7 @@ internal static class MigratePromoteCommand
 
         var end = (await source.OffsetsAsync(topic, [0], OffsetSpec.Latest, ct))[0];
         var backoff = new Backoff(context.Io.Clock, source.Options.RequestTimeout);
-        while (!long.TryParse((await connectors.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next)
-            || next < end)
+        while (((await connectors.Catalog.ReadStateAsync(link, ct: ct))[LinkEntries.Schemas] ?? -1) < end)
         {
             if (!await backoff.WaitAsync(ct))
             {
@@ -195,7 +195,7 @@ internal static class MigratePromoteCommand
                     + $"{string.Join(", ", topic.CopiedEnds.Select(end => $"{end.Key}@{end.Value}"))} on";
                 if (known.TryGetValue(topic.Name, out var last))
                 {
-                    yield return $"the lag was {last.Lag} at {status.GetValueOrDefault("updated")}";
+                    yield return $"the lag was {last.Lag} at {status.GetValueOrDefault(LinkEntries.Updated.Name)}";
                 }
             }
 

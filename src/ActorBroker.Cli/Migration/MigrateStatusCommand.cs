@@ -7,6 +7,7 @@ using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Mirror;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Cli.Migration;
 
@@ -20,6 +21,8 @@ internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<s
     /// <summary>The link's settings.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
+    public string? Updated => new StateView(Entries)[LinkEntries.Updated];
+
     /// <summary>Why the link as a whole is not copying, or null.</summary>
     public string? Problem => Worker?.State switch
     {
@@ -32,7 +35,7 @@ internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<s
     public string? WhyStale(DateTimeOffset now)
     {
         var ageMax = MirrorSettings.IntervalOf(new ConnectorSettings(Settings, new ConnectOptions())) + RefreshMax;
-        return DateTimeOffset.TryParse(Entries.GetValueOrDefault("updated"), CultureInfo.InvariantCulture, out var time)
+        return DateTimeOffset.TryParse(Updated, CultureInfo.InvariantCulture, out var time)
             && now - time > ageMax
             ? $"the link has not reported for {(now - time).TotalSeconds:0} s: see `actorbroker connect status`"
             : null;
@@ -72,7 +75,7 @@ internal static class MigrateStatusCommand
     public static void Show(CommandContext context, LinkReport report)
     {
         var failure = report.Problem ?? report.WhyStale(context.Io.Clock.GetUtcNow());
-        var (topics, updated) = (report.Topics(isRunning: failure is null).ToArray(), report.Entries.GetValueOrDefault("updated"));
+        var (topics, updated) = (report.Topics(isRunning: failure is null).ToArray(), report.Updated);
         var table = new TextTable("TOPIC", "STATE", "LAG", "DETAIL");
         foreach (var (name, topic, lag) in topics)
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Client.Wire;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Connectors;
 
@@ -70,6 +71,11 @@ public sealed class ConnectorCatalog
         ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
         (await PositionsOf(connector).ReadAsync(waitsForTransactions, ct).ConfigureAwait(false))
             .ToImmutableDictionary(each => each.Key, each => each.Value.Value);
+
+    /// <inheritdoc cref="CompactedTopic.ReadAsync"/>
+    internal async Task<StoredState> ReadStateAsync(
+        ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
+        new(await ReadPositionsAsync(connector, waitsForTransactions, ct).ConfigureAwait(false));
 
     /// <summary>Creates or updates a connector. Its worker always restarts it.</summary>
     /// <returns>The stored description.</returns>

@@ -1,5 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -9,7 +10,6 @@ namespace ActorBroker.Client.Links;
 /// that the link is about to create it.</remarks>
 internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
 {
-    public const string AclPrefix = "acl ", QuotaPrefix = "quota ";
     private const string Copied = "copied";
     private const string Announced = "being copied";
     private const string OwnedLocally = "this cluster's own";
@@ -33,8 +33,8 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
     public bool HasAnnounced { get; private set; }
 
     /// <summary>The entries of a stored status that say who created an item.</summary>
-    public static Dictionary<string, string> StateIn(IReadOnlyDictionary<string, string> status) => ClusterLink.EntriesOf(status, AclPrefix)
-        .Concat(ClusterLink.EntriesOf(status, QuotaPrefix))
+    public static Dictionary<string, string> StateIn(IReadOnlyDictionary<string, string> status) => status
+        .Where(entry => LinkEntries.Acls.Declares(entry.Key) || LinkEntries.Quotas.Declares(entry.Key))
         .Where(entry => entry.Value is Copied or Announced or CopiedOrLocal or RemovedAtSource).Append(Format)
         .ToDictionary(entry => entry.Key, entry => entry.Value == Copied && !status.ContainsKey(Format.Key) ? CopiedOrLocal : entry.Value);
 
@@ -89,7 +89,8 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
     public static Dictionary<string, (IReadOnlyList<QuotaEntity> Client, string Name, double Value)> LimitsOf(
         IEnumerable<ClientQuota> quotas) =>
         quotas.SelectMany(quota => quota.Limits, (quota, limit) => (quota.Client, Name: limit.Key, limit.Value)).ToDictionary(
-            limit => $"{QuotaPrefix}{string.Join(' ', limit.Client.OrderBy(part => part.Type, StringComparer.Ordinal))} {limit.Name}");
+            limit => LinkEntries.Quotas[$"{string.Join(' ', limit.Client.OrderBy(part => part.Type, StringComparer.Ordinal))} {limit.Name}"]
+                .Name);
 
     public async Task<Dictionary<string, string>> SyncAclsAsync(IReadOnlyDictionary<string, string> before, CancellationToken ct)
     {
@@ -167,7 +168,7 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
         return Announced;
     }
 
-    private static string KeyOf(AccessRule rule) => AclPrefix + rule;
+    private static string KeyOf(AccessRule rule) => LinkEntries.Acls[$"{rule}"].Name;
 
     private static string StatusOf(string? refusal) => refusal is null ? Copied : ClusterLink.NotCopied + refusal;
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -88,6 +89,7 @@ internal sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOp
             : throw new LinkException($"the source is this cluster itself, {here.Cluster.ClusterId}: name brokers of the other one");
     }
 
-    internal static IEnumerable<KeyValuePair<string, string>> EntriesOf(IReadOnlyDictionary<string, string> status, string prefix) =>
-        status.Where(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal));
+    internal static IEnumerable<KeyValuePair<string, string>> EntriesOf(
+        IReadOnlyDictionary<string, string> status, IStateDeclaration family) =>
+        status.Where(entry => family.Declares(entry.Key));
 }

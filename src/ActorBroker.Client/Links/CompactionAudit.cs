@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -9,13 +10,13 @@ namespace ActorBroker.Client.Links;
 /// lost entry only causes another check.</remarks>
 internal sealed class CompactionAudit(BrokerAdmin source, BrokerAdmin target, IReadOnlyDictionary<string, string> previous)
 {
-    private const string EntryPrefix = "checked ";
+    private static readonly StateFamily<CheckedTopic> Audited =
+        LinkEntries.Audited.As<CheckedTopic>(new(text => CheckedTopic.Parse(text ?? ""), topic => $"{topic}"));
 
     /// <summary>After this time the checks pause, so that their progress is stored.</summary>
     private static readonly TimeSpan RoundMax = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<string, CheckedTopic> _topics = ClusterLink.EntriesOf(previous, EntryPrefix)
-        .ToDictionary(entry => entry.Key[EntryPrefix.Length..], entry => CheckedTopic.Parse(entry.Value));
+    private readonly Dictionary<string, CheckedTopic> _topics = new StateView(previous).EntriesOf(Audited).ToDictionary();
 
     private readonly List<Check> _due = [];
     private Task<List<Check>>? _running;
@@ -26,12 +27,11 @@ internal sealed class CompactionAudit(BrokerAdmin source, BrokerAdmin target, IR
     /// <summary>Checks have ended with results for the status.</summary>
     public bool HasResults => _running is { IsCompleted: true } && _hasProgressed;
 
-    public IEnumerable<KeyValuePair<string, string>> Entries =>
-        _topics.Select(topic => KeyValuePair.Create(EntryPrefix + topic.Key, $"{topic.Value}"));
+    public IEnumerable<KeyValuePair<string, string>> Entries => _topics.Select(topic => Audited[topic.Key].With(topic.Value));
 
     /// <summary>The offset up to which a status says that a partition of this copy is right.</summary>
     public static long CheckedOffsetIn(IReadOnlyDictionary<string, string> status, TopicSnapshot copy, int partition) =>
-        CheckedTopic.Parse(status.GetValueOrDefault(EntryPrefix + copy.Name, "")) is var topic && topic.Id == copy.Description.Id
+        new StateView(status)[Audited[copy.Name]] is var topic && topic.Id == copy.Description.Id
             ? topic.Offsets.ElementAtOrDefault(partition)
             : 0;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -11,15 +12,14 @@ namespace ActorBroker.Client.Links;
 internal sealed class GroupSync(
     BrokerAdmin source, BrokerAdmin target, LinkOptions options, IReadOnlyDictionary<string, string>? status = null)
 {
-    public const string EntryPrefix = "offsets ";
     private const int GroupsAtOnce = 8;
 
     private readonly Dictionary<string, Dictionary<TopicPartition, long>> _seen = Parse(status ?? new Dictionary<string, string>());
 
     public IEnumerable<KeyValuePair<string, string>> Entries => _seen.SelectMany(
         seen => seen.Value.GroupBy(each => each.Key.Topic),
-        (seen, topic) => KeyValuePair.Create(
-            $"{EntryPrefix}{topic.Key} {seen.Key}", string.Join(',', topic.Select(each => $"{each.Key.Partition}:{each.Value}"))));
+        (seen, topic) => LinkEntries.GroupOffsets[$"{topic.Key} {seen.Key}"].With(
+            string.Join(',', topic.Select(each => $"{each.Key.Partition}:{each.Value}"))));
 
     /// <param name="ends">How far each partition is copied. No offset is committed beyond that.</param>
     /// <returns>The groups that were not copied, and why.</returns>
@@ -74,11 +74,11 @@ internal sealed class GroupSync(
     private static Dictionary<string, Dictionary<TopicPartition, long>> Parse(IReadOnlyDictionary<string, string> status)
     {
         Dictionary<string, Dictionary<TopicPartition, long>> seen = [];
-        foreach (var (key, value) in ClusterLink.EntriesOf(status, EntryPrefix))
+        foreach (var (key, value) in new StateView(status).EntriesOf(LinkEntries.GroupOffsets))
         {
-            foreach (var pair in value.Split(','))
+            foreach (var pair in value!.Split(','))
             {
-                if (key.Split(' ', 3) is [_, var topic, var group] && pair.Split(':') is [var left, var right]
+                if (key.Split(' ', 2) is [var topic, var group] && pair.Split(':') is [var left, var right]
                     && int.TryParse(left, CultureInfo.InvariantCulture, out var partition)
                     && long.TryParse(right, CultureInfo.InvariantCulture, out var offset))
                 {

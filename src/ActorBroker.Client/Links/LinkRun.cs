@@ -1,5 +1,5 @@
-using System.Globalization;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -9,10 +9,6 @@ internal sealed class LinkRun(
     BrokerAdmin source, BrokerAdmin target, LinkOptions options, IReadOnlyDictionary<string, string> previous, CancellationToken ct)
     : IAsyncDisposable
 {
-    /// <summary>The status entry that counts the records which this run has copied.</summary>
-    private const string RecordsEntry = "records";
-    private const string GroupPrefix = "group ";
-
     private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(ct);
     private readonly RecordCopier _copier = new(source, target);
     private readonly TopicSync _topics = new(source, target, options);
@@ -22,7 +18,7 @@ internal sealed class LinkRun(
 
     /// <summary>The entries about groups, ACLs and quotas.</summary>
     private Dictionary<string, string> _groupAndAccessEntries =
-        AccessSync.StateIn(previous).Concat(ClusterLink.EntriesOf(previous, GroupSync.EntryPrefix)).ToDictionary();
+        AccessSync.StateIn(previous).Concat(ClusterLink.EntriesOf(previous, LinkEntries.GroupOffsets)).ToDictionary();
 
     private Task<Dictionary<string, string>>? _syncing;
     private bool _areTopicsStable;
@@ -66,10 +62,8 @@ internal sealed class LinkRun(
         }
 
         return new(_groupAndAccessEntries.Concat(_audit.Entries).Concat(_skipped.EntriesFor(here))
-            .Concat(topics.Select(topic => KeyValuePair.Create(TopicProgress.KeyPrefix + topic.Key, $"{topic.Value}"))))
-        {
-            [RecordsEntry] = _copier.CopiedRecords.ToString(CultureInfo.InvariantCulture),
-        };
+            .Concat(topics.Select(topic => TopicProgress.All[topic.Key].With(topic.Value)))
+            .Append(LinkEntries.Records.With(_copier.CopiedRecords)));
     }
 
     /// <summary>Copies offsets, ACLs and quotas in the background: an unavailable group coordinator must not keep record copying from
@@ -96,22 +90,22 @@ internal sealed class LinkRun(
     private async Task<Dictionary<string, string>> SyncGroupsAndAccessAsync(
         Dictionary<TopicPartition, long> ends, Dictionary<string, string> before, CancellationToken end)
     {
-        var groups = (await OrFailureAsync(GroupPrefix, SyncGroupsAsync())).Concat(_groups.Entries);
+        var groups = (await OrFailureAsync(LinkEntries.Groups, SyncGroupsAsync())).Concat(_groups.Entries);
         if (!options.CopiesAccess)
         {
             return new(groups.Concat(AccessSync.StateIn(before)));
         }
 
         var access = new AccessSync(source, target) { Announces = true };
-        var acls = await OrFailureAsync(AccessSync.AclPrefix, access.SyncAclsAsync(before, end));
-        var quotas = await OrFailureAsync(AccessSync.QuotaPrefix, access.SyncQuotasAsync(before, end));
+        var acls = await OrFailureAsync(LinkEntries.Acls, access.SyncAclsAsync(before, end));
+        var quotas = await OrFailureAsync(LinkEntries.Quotas, access.SyncQuotasAsync(before, end));
         _hasAnnounced = access.HasAnnounced;
         return new(groups.Concat(acls).Concat(quotas).Append(AccessSync.Format));
 
         async Task<Dictionary<string, string>> SyncGroupsAsync() => (await _groups.SyncAsync(ends, end))
-            .ToDictionary(group => GroupPrefix + group.Key, group => ClusterLink.NotCopied + group.Value.Message);
+            .ToDictionary(group => LinkEntries.Groups[group.Key].Name, group => ClusterLink.NotCopied + group.Value.Message);
 
-        async Task<Dictionary<string, string>> OrFailureAsync(string prefix, Task<Dictionary<string, string>> syncing)
+        async Task<Dictionary<string, string>> OrFailureAsync(StateFamily<string?> family, Task<Dictionary<string, string>> syncing)
         {
             try
             {
@@ -119,7 +113,7 @@ internal sealed class LinkRun(
             }
             catch (BrokerException failure)
             {
-                return new(ClusterLink.EntriesOf(before, prefix)) { [$"{prefix}*"] = ClusterLink.NotCopied + failure.Message };
+                return new(ClusterLink.EntriesOf(before, family)) { [family["*"].Name] = ClusterLink.NotCopied + failure.Message };
             }
         }
     }

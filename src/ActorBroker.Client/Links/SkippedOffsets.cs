@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -8,13 +9,14 @@ namespace ActorBroker.Client.Links;
 /// the copy's topic ID, and the time and the description of the last loss.</remarks>
 internal sealed class SkippedOffsets(TimeProvider clock, IReadOnlyDictionary<string, string> previous)
 {
-    private const string EntryPrefix = "skipped ";
+    private static readonly StateFamily<Loss?> Entries =
+        LinkEntries.Skipped.As(StateFormat.Optional(Loss.Parse, loss => $"{loss.TopicId:N} {loss.AtMs} {loss.Text}"));
 
     /// <summary>For this long a loss is an alarm. After that it is only a note on the topic.</summary>
     private static readonly TimeSpan AlarmFor = TimeSpan.FromDays(1);
 
-    private readonly Dictionary<string, Loss> _topics = ClusterLink.EntriesOf(previous, EntryPrefix)
-        .ToDictionary(entry => entry.Key[EntryPrefix.Length..], entry => Loss.Parse(entry.Value));
+    private readonly Dictionary<string, Loss> _topics =
+        new StateView(previous).EntriesOf(Entries).ToDictionary(each => each.Key, each => each.Value!);
 
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -46,7 +48,7 @@ internal sealed class SkippedOffsets(TimeProvider clock, IReadOnlyDictionary<str
     {
         foreach (var (topic, loss) in _topics.Where(each => here.Topics.GetValueOrDefault(each.Key)?.Description.Id == each.Value.TopicId))
         {
-            yield return new(EntryPrefix + topic, $"{loss.TopicId:N} {loss.AtMs} {loss.Text}");
+            yield return Entries[topic].With(loss);
             if (NowMs - loss.AtMs < AlarmFor.TotalMilliseconds && loss.Text.Length > 0)
             {
                 yield return new($"a part of {topic}", ClusterLink.NotCopied + loss.Text);

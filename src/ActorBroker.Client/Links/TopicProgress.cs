@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Links;
 
@@ -23,25 +24,14 @@ internal enum LinkState
 /// <param name="Lag">Offsets that were left to copy at the last fetch.</param>
 internal sealed record TopicProgress(LinkState State, long Lag = 0, string Detail = "")
 {
-    public const string KeyPrefix = "topic ";
+    public static readonly StateFamily<TopicProgress?> All = LinkEntries.Topics.As(StateFormat.Optional(Parse, each => $"{each}"));
 
     public static readonly TopicProgress Fenced = new(
         LinkState.Promoting, Detail: "nothing is copied during a promotion: if none is running, repeat it or run `migrate promote --undo`");
 
-    public static SortedDictionary<string, TopicProgress> ParseAll(IReadOnlyDictionary<string, string> status)
-    {
-        SortedDictionary<string, TopicProgress> topics = new(StringComparer.Ordinal);
-        foreach (var (key, value) in status.Where(entry => entry.Key.StartsWith(KeyPrefix, StringComparison.Ordinal)))
-        {
-            if (value.Split(' ', 3) is [var state, var lag, var detail] && Enum.TryParse<LinkState>(state, out var parsed)
-                && long.TryParse(lag, CultureInfo.InvariantCulture, out var offsets))
-            {
-                topics[key[KeyPrefix.Length..]] = new TopicProgress(parsed, offsets, detail);
-            }
-        }
-
-        return topics;
-    }
+    public static SortedDictionary<string, TopicProgress> ParseAll(IReadOnlyDictionary<string, string> status) => new(
+        new StateView(status).EntriesOf(All).Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!),
+        StringComparer.Ordinal);
 
     /// <summary>Returns the progress of a topic that is being copied, from the lag and the problems of its partitions.</summary>
     public TopicProgress With(IReadOnlyList<LinkedPartition> partitions)
@@ -61,4 +51,9 @@ internal sealed record TopicProgress(LinkState State, long Lag = 0, string Detai
         note.Length == 0 ? this : this with { Detail = Detail.Length == 0 ? note : $"{Detail}; {note}" };
 
     public override string ToString() => $"{State} {Lag} {Detail}";
+
+    /// <returns>Null for a state that a later release has added.</returns>
+    private static TopicProgress? Parse(string text) =>
+        text.Split(' ', 3) is [var state, var lag, var detail] && Enum.TryParse<LinkState>(state, out var parsed)
+        && long.TryParse(lag, CultureInfo.InvariantCulture, out var offsets) ? new(parsed, offsets, detail) : null;
 }

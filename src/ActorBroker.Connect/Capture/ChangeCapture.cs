@@ -6,6 +6,11 @@ namespace ActorBroker.Connect.Capture;
 /// changes.</summary>
 internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings, ChangeRecords Records, SourceProgress Progress)
 {
+    private static readonly StateEntry<string?> Encoding = new("encoding", StateFormat.Text);
+
+    /// <summary>By the name or pattern of each requested snapshot, the token of the last request.</summary>
+    private static readonly StateFamily<string?> Requests = new("request ", StateFormat.Text);
+
     public ColumnHistory History { get; } = new(Settings, new FieldRules(Context.Settings), Records, Progress, Context.Clock);
 
     public SourceAlarms Alarms { get; } = new(Context.Name, Records, Progress);
@@ -110,17 +115,22 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     /// compaction would not remove its earlier records.</summary>
     public static void ThrowIfEncodingChanged(string connector, CaptureSettings settings, SourceProgress progress, bool hasStarted)
     {
-        const string EncodingOffset = "encoding";
-        var before = progress[EncodingOffset] ?? CaptureSettings.DefaultEncoding;
-        progress[EncodingOffset] = settings.Encoding;
+        var before = progress[Encoding] ?? CaptureSettings.DefaultEncoding;
+        progress[Encoding] = settings.Encoding;
         if (!hasStarted || before == settings.Encoding) return;
         throw new ConnectorException(
             $"the connector has written {before}, and encoding={settings.Encoding} would change its keys: create another connector, or "
             + $"run `actorbroker connect offsets {connector} --reset --set encoding={settings.Encoding} --set truncate-first=on`");
     }
 
-    /// <summary>The tables in a connector's offsets.</summary>
-    public static IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => offsets.Keys
-        .Where(name => name.StartsWith(SnapshotPosition.Prefix, StringComparison.Ordinal))
-        .Select(name => name[SnapshotPosition.Prefix.Length..]);
+    /// <summary>A request stays in the settings, so its token is stored, and accepted only once. Tokens from before an offset reset are
+    /// ignored.</summary>
+    /// <returns>The names and patterns of the tables to read again.</returns>
+    public List<string> TakeSnapshotRequests(bool isFirstStart)
+    {
+        Progress.Retain(Requests, Settings.SnapshotRequests.Keys);
+        var requests = Settings.SnapshotRequests.Where(request => Progress[Requests[request.Key]] != request.Value).ToList();
+        foreach (var (name, token) in requests) Progress[Requests[name]] = token;
+        return isFirstStart ? [] : requests.ConvertAll(request => request.Key);
+    }
 }

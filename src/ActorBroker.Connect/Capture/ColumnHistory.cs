@@ -13,7 +13,8 @@ namespace ActorBroker.Connect.Capture;
 /// <param name="Digest">A hash of the <see cref="ChangeColumns"/> that <paramref name="Version"/> identifies.</param>
 internal sealed record PublishedColumns(uint Table, long Version, string Key, string Digest, PublishedColumn[] Columns)
 {
-    public const string Prefix = "columns ";
+    /// <summary>By table.</summary>
+    public static readonly StateFamily<PublishedColumns?> All = new("columns ", StateJson.Of<PublishedColumns>());
 }
 
 internal sealed record PublishedColumn(int Number, string Name, uint Type, bool IsKey)
@@ -28,10 +29,8 @@ internal sealed class ColumnHistory(
     private readonly Dictionary<uint, (SourceTable Table, RecordHeader[] Headers)> _current = [];
 
     /// <returns>Null if this table has not been captured under its name.</returns>
-    public PublishedColumns? Of(SourceTable table) => progress[PublishedColumns.Prefix + table] is { } text
-        && JsonSerializer.Deserialize<PublishedColumns>(text, JsonText.Options) is { } published && published.Table == table.Id
-            ? published
-            : null;
+    public PublishedColumns? Of(SourceTable table) =>
+        progress[PublishedColumns.All[table]] is { } published && published.Table == table.Id ? published : null;
 
     /// <summary>Begins the history of a new table, or of one that an earlier release has captured.</summary>
     public void Begin(SourceTable table)
@@ -41,7 +40,7 @@ internal sealed class ColumnHistory(
         var shape = progress[table] is { } at && at.Id == table.Id ? at.Shape : "";
         var hasSameKey = shape.Length == 0 || table.Columns.Where(column => column.IsKey)
             .All(column => $" {shape} ".Contains($" {column.Shape} ", StringComparison.Ordinal));
-        Store(table, hasSameKey ? published : published with { Key = "unknown" });
+        progress[PublishedColumns.All[table]] = hasSameKey ? published : published with { Key = "unknown" };
     }
 
     public bool KeepsKeys(SourceTable table) =>
@@ -54,16 +53,13 @@ internal sealed class ColumnHistory(
         if (table.IsOutbox) return [];
         if (IsCurrent(table)) return _current[table.Id].Headers;
         var (published, columns) = Describe(table, Of(table));
-        Store(table, published);
+        progress[PublishedColumns.All[table]] = published;
         RecordHeader[] headers = [columns.ToHeader()];
         _current[table.Id] = (table, headers);
         return headers;
     }
 
     private bool IsCurrent(SourceTable table) => _current.TryGetValue(table.Id, out var known) && ReferenceEquals(known.Table, table);
-
-    private void Store(SourceTable table, PublishedColumns published) =>
-        progress[PublishedColumns.Prefix + table] = JsonSerializer.Serialize(published, JsonText.Options);
 
     private (PublishedColumns Published, ChangeColumns Columns) Describe(SourceTable table, PublishedColumns? before)
     {

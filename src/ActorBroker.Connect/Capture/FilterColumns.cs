@@ -9,10 +9,8 @@ namespace ActorBroker.Connect.Capture;
 /// rename or a misspelled name would publish all of them.</summary>
 internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress progress)
 {
-    public const string AlarmOffset = "unmatched filter";
-
-    /// <summary>With a table, names the offset that has its <see cref="Published"/> columns.</summary>
-    private const string Prefix = "filtered ";
+    public static readonly StateEntry<string?> Alarm = new("unmatched filter", StateFormat.Text);
+    private static readonly StateFamily<Published?> Filtered = new("filtered ", StateJson.Of<Published>());
 
     private readonly IEnumerable<string> _fields = new Transforms(settings).FilterFieldsOfRows;
     private readonly uint _filter = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(settings.OptionalText(RecordFilter.Setting) ?? ""));
@@ -21,7 +19,7 @@ internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress p
     /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
     public void Begin(IReadOnlyList<SourceTable> tables)
     {
-        if (!_fields.Any()) progress.Retain(Prefix, []);
+        if (!_fields.Any()) progress.Retain(Filtered, []);
         foreach (var table in tables.Where(table => PublishedOf(table) is null))
         {
             Store(table, [.. ReadIn(table).Intersect(progress[table].ColumnNames())]);
@@ -30,7 +28,7 @@ internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress p
         // The fields of an outbox are those of its payloads, and a table without columns could not be read.
         var areColumnsKnown = tables is not [] && tables.All(table => table is { IsOutbox: false, Columns: not [] });
         var unmatched = _fields.Where(path => !tables.Any(table => table.Columns.Any(column => RecordFields.IsIn(path, column.Field))));
-        progress[AlarmOffset] = !areColumnsKnown || !unmatched.Any() ? null
+        progress[Alarm] = !areColumnsKnown || !unmatched.Any() ? null
             : $"the setting filter names {string.Join(", ", unmatched)}, which no captured table has as a column, so that drops no row: "
                 + "correct or remove it, and run `connect snapshot` for each table that has published unwanted rows";
     }
@@ -63,11 +61,10 @@ internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress p
     ];
 
     /// <returns>Null if the filter has changed since, which is how the user accepts a lost column.</returns>
-    private Published? PublishedOf(SourceTable table) => progress[Prefix + table] is { } text
-        && JsonSerializer.Deserialize<Published>(text, JsonText.Options) is { } published && published.Filter == _filter ? published : null;
+    private Published? PublishedOf(SourceTable table) =>
+        progress[Filtered[table]] is { } published && published.Filter == _filter ? published : null;
 
-    private void Store(SourceTable table, string[] columns) =>
-        progress[Prefix + table] = columns is [] ? null : JsonSerializer.Serialize(new Published(_filter, columns), JsonText.Options);
+    private void Store(SourceTable table, string[] columns) => progress[Filtered[table]] = columns is [] ? null : new(_filter, columns);
 
     /// <summary>The columns that a filter has read in a table's last records.</summary>
     /// <param name="Filter">A hash of the setting.</param>

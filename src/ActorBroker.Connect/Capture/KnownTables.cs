@@ -10,8 +10,15 @@ internal sealed class KnownTables(string offsetsId, SourceProgress progress, boo
 {
     /// <summary>Begins the part of a stamp that depends only on the table's column names. Stored stamps can lack it.</summary>
     public const char ColumnsMark = '|';
-    private const string Prefix = $"{SourceResources.LastingPrefix}columns ", NoTable = "none", ChangeMark = " to ";
-    private readonly List<KnownTable> _all = [.. progress.NamesAfter(Prefix).SelectMany(name => Parse(name, progress[Prefix + name]!))];
+    private const string NoTable = "none", ChangeMark = " to ";
+
+    /// <summary>By name. A single table is stored without the array.</summary>
+    private static readonly StateFamily<KnownTable[]> Stored = SourceResources.Lasting.Within<KnownTable[]>("columns ", new(
+        text => JsonSerializer.Deserialize<KnownTable[]>(text is ['[', ..] ? text : $"[{text}]", JsonText.Options)!,
+        tables => tables is [] ? null : JsonSerializer.Serialize<object>(tables is [var only] ? only : tables, JsonText.Options)));
+
+    private readonly List<KnownTable> _all =
+        [.. progress.KeysOf(Stored).SelectMany(name => progress[Stored[name]].Select(each => each with { Name = name }))];
 
     public IReadOnlyList<KnownTable> All => _all;
 
@@ -125,9 +132,6 @@ internal sealed class KnownTables(string offsetsId, SourceProgress progress, boo
 
     public void Clear() => Update(_ => true, _ => null);
 
-    private static IEnumerable<KnownTable> Parse(string name, string text) => JsonSerializer
-        .Deserialize<KnownTable[]>(text is ['[', ..] ? text : $"[{text}]", JsonText.Options)!.Select(each => each with { Name = name });
-
     private bool IsFollowed(KnownTable table) => table.Stretch == offsetsId && !table.IsGone;
 
     private bool HasSameStamp(KnownTable table) =>
@@ -163,10 +167,5 @@ internal sealed class KnownTables(string offsetsId, SourceProgress progress, boo
         Save(table.Name);
     }
 
-    private void Save(string name) => progress[Prefix + name] = _all.FindAll(each => each.Name == name) switch
-    {
-        [] => null,
-        [var only] => JsonSerializer.Serialize(only, JsonText.Options),
-        var several => JsonSerializer.Serialize(several, JsonText.Options),
-    };
+    private void Save(string name) => progress[Stored[name]] = [.. _all.Where(each => each.Name == name)];
 }

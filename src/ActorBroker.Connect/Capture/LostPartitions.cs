@@ -7,8 +7,11 @@ namespace ActorBroker.Connect.Capture;
 /// Many users keep those as history, so the default repairs only a copy that is known to have none.</remarks>
 internal sealed class LostPartitions(ChangeCapture capture)
 {
-    /// <summary>With a table, names the offset that says whether its copy may have rows of dropped partitions.</summary>
-    private const string Prefix = "has-history ", AllTables = $"{Prefix}*", Yes = "true", No = "false";
+    /// <summary>By table, whether its copy may have rows of dropped partitions.</summary>
+    private static readonly StateFamily<bool?> HasHistory = new("has-history ", new(
+        text => text is null ? null : bool.Parse(text), value => value?.ToString().ToLowerInvariant()));
+
+    private static readonly StateEntry<bool?> AllTables = HasHistory["*"];
     private readonly SourceProgress _progress = capture.Progress;
 
     private string Setting => capture.Settings.DroppedPartitions;
@@ -16,15 +19,15 @@ internal sealed class LostPartitions(ChangeCapture capture)
     /// <summary>Call it at the connector's first start. Nothing is known about the copies of a connector from before 1.5.0.</summary>
     public void OnFirstStart()
     {
-        if (capture.Settings.TruncatesFirst || _progress.NamesAfter(WrittenTopics.InheritedPrefix) is []) _progress[AllTables] = No;
+        if (capture.Settings.TruncatesFirst || _progress.KeysOf(WrittenTopics.Inherited) is []) _progress[AllTables] = false;
     }
 
-    public void OnTruncateEvent(SourceTable table) => _progress[Prefix + table] = _progress[AllTables] == No ? null : No;
+    public void OnTruncateEvent(SourceTable table) => _progress[HasHistory[table]] = _progress[AllTables] == false ? null : false;
 
     /// <summary>A partition was truncated or exchanged, as nightly jobs do before they load it again.</summary>
     public void OnReloaded(SourceTable table)
     {
-        var hasHistory = (_progress[Prefix + table] ?? _progress[AllTables]) != No;
+        var hasHistory = (_progress[HasHistory[table]] ?? _progress[AllTables]) != false;
         if (Setting == "auto" && !hasHistory && capture.RepeatsSnapshots(table)) capture.ReadAgain(table);
         else OnDropped(table);
     }
@@ -33,7 +36,7 @@ internal sealed class LostPartitions(ChangeCapture capture)
     public void OnDropped(SourceTable table)
     {
         if (table.IsOutbox) return;
-        _progress[Prefix + table] = Yes;
+        _progress[HasHistory[table]] = true;
         if (Setting == "snapshot") capture.ReadAgain(table);
         else if (Setting != "keep") capture.Alarms.RaiseDroppedPartition(table);
     }
@@ -43,6 +46,6 @@ internal sealed class LostPartitions(ChangeCapture capture)
     {
         if (Setting == "keep") capture.Alarms.ClearDroppedPartition(table);
         var isScheduled = _progress[table] is { IsStale: true, IsDone: false };
-        if (Setting == "snapshot" && capture.Alarms.HasDroppedPartition(table) && !isScheduled) capture.ReadAgain(table);
+        if (Setting == "snapshot" && capture.Alarms.Has(table, LossCause.Partition) && !isScheduled) capture.ReadAgain(table);
     }
 }

@@ -7,40 +7,34 @@ namespace ActorBroker.Connect.Capture;
 /// <param name="ignoresCase">Whether the database takes column names that differ in case for the same.</param>
 internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, SourceProgress progress, bool ignoresCase)
 {
-    private const string AlarmOffset = "unmatched masks";
+    private static readonly StateEntry<string?> Alarm = new("unmatched masks", StateFormat.Text);
 
-    public static IEnumerable<string?> AlarmsIn(IReadOnlyDictionary<string, string> offsets) =>
-    [
-        offsets.GetValueOrDefault(AlarmOffset),
-        MaskUsage.AlarmOf([.. MaskUsage.MissedIn(offsets)], "no published record has had as a field"),
-    ];
+    public static IEnumerable<string?> AlarmsIn(StateView state) =>
+        [state[Alarm], MaskUsage.AlarmOf([.. MaskUsage.MissedIn(state)], "no published record has had as a field")];
 
     /// <summary>Raises or ends the alarm about the entries that match no column of the selected tables.</summary>
     public void Match(IReadOnlyList<SourceTable> tables)
     {
-        foreach (var prefix in (string[])[MaskUsage.MatchedPrefix, MaskUsage.AwaitedPrefix, MaskUsage.MissedPrefix])
-        {
-            foreach (var entry in progress.NamesAfter(prefix).Except(rules.Masked)) progress[prefix + entry] = null;
-        }
-
+        progress.Retain(MaskUsage.Matches, rules.Masked);
+        progress.Retain(MaskUsage.Awaited, rules.Masked);
+        progress.Retain(MaskUsage.Missed, rules.Masked);
         List<string> unmatched = [];
         foreach (var entry in rules.Masked)
         {
-            var matched = MaskUsage.MatchedPrefix + entry;
+            var matched = MaskUsage.Matches[entry];
             List<string> holders = [.. from table in tables where table.Columns.Any(column => IsMember(entry, column)) select $"{table}"];
 
-            // An earlier version stored another mark, which it also gave to every name that could be a member.
-            if (holders is not [] && progress[matched] != MaskUsage.Matched) progress[matched] = null;
-            if (tables.Any(table => table.IndexOf(entry) >= 0)) progress[matched] = MaskUsage.Matched;
-            var isOpen = progress[matched] is null
+            if (holders is not [] && progress[matched] == MaskMatch.Presumed) progress.Remove(matched);
+            if (tables.Any(table => table.IndexOf(entry) >= 0)) progress[matched] = MaskMatch.Found;
+            var isOpen = !progress.Has(matched)
                 && (holders is not [] || !tables.Any(table => table.Columns.Any(column => Means(entry, table, column))));
             if (settings.Outbox is not null) holders.Add(MaskUsage.Outbox);
-            progress[MaskUsage.AwaitedPrefix + entry] = isOpen && holders is not [] ? string.Join('\n', holders) : null;
+            progress[MaskUsage.Awaited[entry]] = isOpen ? [.. holders] : [];
             if (isOpen && holders is []) unmatched.Add(entry);
         }
 
         // An empty collection has only its key.
-        progress[AlarmOffset] = tables.All(each => each.Columns.Length <= 1) ? null
+        progress[Alarm] = tables.All(each => each.Columns.Length <= 1) ? null
             : MaskUsage.AlarmOf(unmatched, "no captured table has as a column");
     }
 
@@ -63,8 +57,8 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
 
     private bool Means(string entry, SourceTable table, SourceColumn column)
     {
-        var hasOtherUse = table.IsOutbox || progress[MaskUsage.MatchedPrefix + entry] is not null
-            || progress[MaskUsage.AwaitedPrefix + entry] is not (null or MaskUsage.Outbox);
+        var hasOtherUse = table.IsOutbox || progress.Has(MaskUsage.Matches[entry])
+            || progress[MaskUsage.Awaited[entry]] is not ([] or [MaskUsage.Outbox]);
         if (entry.Equals(column.Name, StringComparison.OrdinalIgnoreCase)) return !hasOtherUse || (ignoresCase && !table.IsOutbox);
         return (entry.Length > column.Name.Length && $".{table}.{column.Name}".EndsWith($".{entry}", StringComparison.OrdinalIgnoreCase))
             || (!hasOtherUse && rules.Renamed(column.Name) == entry);

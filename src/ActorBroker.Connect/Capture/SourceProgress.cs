@@ -12,27 +12,23 @@ namespace ActorBroker.Connect.Capture;
 internal sealed partial record SnapshotPosition(
     bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {
-    public const string Prefix = "snapshot ";
-
     /// <summary>The shape of a table that is known only from its topic, and so by its escaped name.</summary>
     public const string UnknownShape = "unknown";
 
-    /// <summary>How releases before 1.5.0 store a requested snapshot of PostgreSQL that is in progress.</summary>
+    /// <summary>By table.</summary>
+    public static readonly StateFamily<SnapshotPosition> All = SourceState.Snapshots.As(StateJson.Of(() => new SnapshotPosition()));
+
+    /// <summary>How releases before 1.5.0 store a requested snapshot of PostgreSQL that is in progress. Null once it is migrated.</summary>
     public IncrementalPosition? Incremental { get; init; }
 
     /// <summary>The topic has rows that a snapshot would not overwrite, so the next one begins with a truncate event.</summary>
     public bool IsStale { get; init; }
-
-    public static SnapshotPosition Parse(string? text) =>
-        text is null ? new() : JsonSerializer.Deserialize<SnapshotPosition>(text, JsonText.Options)!;
 
     /// <summary>The position from which the whole table is read again.</summary>
     public SnapshotPosition Repeated() => this with { IsDone = false, IsRepeated = IsRepeated || IsDone, After = null };
 
     /// <summary>The names in the <see cref="Shape"/>.</summary>
     public IEnumerable<string> ColumnNames() => NameInShape().Matches(Shape).Select(match => match.Groups[1].Value);
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 
     [GeneratedRegex(@"(.+?):\d+(?:\(\d+\))?(?: |$)")]
     private static partial Regex NameInShape();
@@ -42,61 +38,27 @@ internal sealed partial record SnapshotPosition(
 /// <param name="Order">The key columns that <paramref name="After"/> refers to.</param>
 internal sealed record IncrementalPosition(string[]? After = null, string Order = "");
 
-/// <summary>The source offsets of a run, and the batch that will store those that have changed.</summary>
-internal class SourceProgress(IReadOnlyDictionary<string, string> stored)
+/// <summary>The state of a database source's run. It keeps at hand what each change needs.</summary>
+internal class SourceProgress(StateView stored) : SourceState(stored)
 {
-    private const string Snapshot = SnapshotPosition.Prefix;
-    private readonly Dictionary<string, string> _offsets = stored.ToDictionary();
     private readonly Dictionary<string, SnapshotPosition> _snapshots = [];
-    private readonly HashSet<string> _losses = [.. stored.Keys.Where(KnownLosses.IsLoss)];
+    private readonly HashSet<Loss> _losses = [.. stored.KeysOf(KnownLosses.All)];
 
-    public SourceBatch Batch { get; private set; } = new();
-
-    /// <summary>The names of the <see cref="KnownLosses"/>.</summary>
-    public IEnumerable<string> Losses => _losses;
-
-    public string? this[string name]
-    {
-        get => _offsets.GetValueOrDefault(name);
-        set
-        {
-            if (this[name] != value) Batch.Positions[name] = value;
-            if (name.StartsWith(Snapshot, StringComparison.Ordinal)) _snapshots.Remove(name[Snapshot.Length..]);
-            if (value is null) _offsets.Remove(name);
-            else _offsets[name] = value;
-            if (value is null) _losses.Remove(name);
-            else if (KnownLosses.IsLoss(name)) _losses.Add(name);
-        }
-    }
+    public IEnumerable<Loss> Losses => _losses;
 
     /// <summary>Returns the same object until the position is set again, which tells a snapshot whether its chunk still applies.</summary>
     public SnapshotPosition this[SourceTable table]
     {
-        get => _snapshots.GetValueOrDefault(table.ToString())
-            ?? (_snapshots[table.ToString()] = SnapshotPosition.Parse(this[Snapshot + table]));
-        set
-        {
-            this[Snapshot + table] = value.ToString();
-            _snapshots[table.ToString()] = value;
-        }
+        get => _snapshots.GetValueOrDefault(table.ToString()) ?? (_snapshots[table.ToString()] = this[SnapshotPosition.All[table]]);
+        set => _snapshots[table.ToString()] = this[SnapshotPosition.All[table]] = value;
     }
 
-    /// <summary>The offset names that begin with a prefix, without the prefix.</summary>
-    public List<string> NamesAfter(string prefix) =>
-        [.. _offsets.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
-
-    /// <summary>Deletes the offsets with a prefix, except those of the given names.</summary>
-    public void Retain(string prefix, IEnumerable<string> names)
+    internal override void Write(string name, string? text)
     {
-        foreach (var name in NamesAfter(prefix).Except(names)) this[prefix + name] = null;
-    }
-
-    public virtual SourceBatch TakeBatch()
-    {
-        (var batch, Batch) = (Batch, new());
-
-        // A batch ends with a whole event, so the next one may be a little larger.
-        Batch.Reserve(batch.Records.Count + (batch.Records.Count / 16));
-        return batch;
+        base.Write(name, text);
+        if (SnapshotPosition.All.TryParse(name, out var table)) _snapshots.Remove(table);
+        if (!KnownLosses.All.TryParse(name, out var loss)) return;
+        if (text is null) _losses.Remove(loss);
+        else _losses.Add(loss);
     }
 }

@@ -19,7 +19,7 @@ internal sealed record SourceColumn(string Name, uint TypeId, int Modifier, bool
 /// <summary>A captured table, with the columns that are published at some moment.</summary>
 /// <param name="Id">Differs from that of an earlier table with the same name. Never 0.</param>
 /// <param name="Schema">Empty for a scanned table, whose name includes it.</param>
-internal sealed record SourceTable(uint Id, string Schema, string Name, bool IsPartitioned = false)
+internal sealed record SourceTable(uint Id, string Schema, string Name, bool IsPartitioned = false) : IStateKey
 {
     private readonly string _fullName = Schema.Length == 0 ? Name : $"{Schema}.{Name}";
 

@@ -43,18 +43,17 @@ internal abstract class SourceVerifier(ChangeCapture capture, VerifyContext cont
         foreach (var alarm in alarms) yield return new($"{context.Connector}", "its database") { Error = alarm };
     }
 
-    protected static bool IsComplete(SourceTable table, IReadOnlyDictionary<string, string> offsets) =>
-        PositionOf(table, offsets) is { IsDone: true, Incremental: null } at && at.Id == table.Id;
+    protected static bool IsComplete(SourceTable table, StateView state) =>
+        PositionOf(table, state) is { IsDone: true } at && at.Id == table.Id;
 
-    protected static SnapshotPosition PositionOf(SourceTable table, IReadOnlyDictionary<string, string> offsets) =>
-        SnapshotPosition.Parse(offsets.GetValueOrDefault(SnapshotPosition.Prefix + table));
+    protected static SnapshotPosition PositionOf(SourceTable table, StateView state) => state[SnapshotPosition.All[table]];
 
     /// <summary>Checks the database as the connector does, and returns the tables that it captures.</summary>
     protected abstract Task<SourceTable[]> TablesAsync(CancellationToken ct);
 
     /// <summary>Waits until the connector has seen the table's definition, and has no snapshot of it to make.</summary>
     /// <returns>That definition, and a test of whether it still holds, which receives later offsets of the connector.</returns>
-    protected abstract Task<(SourceTable Table, Func<IReadOnlyDictionary<string, string>, Task<bool>> IsUnchanged)> AwaitStableAsync(
+    protected abstract Task<(SourceTable Table, Func<StateView, Task<bool>> IsUnchanged)> AwaitStableAsync(
         SourceTable table, CancellationToken ct);
 
     /// <summary>Waits until queries see every change of the table that is in its topic.</summary>
@@ -65,8 +64,8 @@ internal abstract class SourceVerifier(ChangeCapture capture, VerifyContext cont
     protected abstract Task<bool> TryReadDatabaseAsync(SourceTable table, VerifiedRows rows, CancellationToken ct);
 
     /// <summary>Waits until the connector has published every transaction that is visible now.</summary>
-    protected abstract Task<ImmutableDictionary<string, string>> CatchUpAsync(
-        Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct);
+    protected abstract Task<StoredState> CatchUpAsync(
+        Func<StoredState, bool> isReady, CancellationToken ct);
 
     /// <returns>Null if the topic has no Iceberg table.</returns>
     private async Task<VerifyResult?> CompareTableAsync(SourceTable table, string topic, CancellationToken ct)
@@ -125,7 +124,7 @@ internal abstract class SourceVerifier(ChangeCapture capture, VerifyContext cont
         }
 
         var entries = await AwaitTableAsync(writer, ends, ct);
-        var reached = TableNames.ParseOffsets(entries[TableNames.OffsetsEntry]).Index()
+        var reached = entries[TableWriterState.Offsets].Index()
             .ToDictionary(each => new TopicPartition(topic, each.Index), each => each.Item);
         if (!await rows.ReadTopicAsync(context.ReadAsync(starts, reached, ct), starts, ct)) return false;
         using var content = await OpenAsync(entries, ct);
@@ -133,13 +132,13 @@ internal abstract class SourceVerifier(ChangeCapture capture, VerifyContext cont
         return true;
     }
 
-    private Task<ImmutableDictionary<string, string>> AwaitTableAsync(
+    private Task<StoredState> AwaitTableAsync(
         ConnectorDescription writer, Dictionary<TopicPartition, long> ends, CancellationToken ct) =>
-        context.AwaitOffsetsAsync(writer, "commit", entries => entries.ContainsKey(TableNames.MetadataEntry)
-            && TableNames.ParseOffsets(entries.GetValueOrDefault(TableNames.OffsetsEntry)) is var offsets
+        context.AwaitOffsetsAsync(writer, "commit", entries => entries.Has(TableWriterState.Metadata)
+            && entries[TableWriterState.Offsets] is var offsets
             && ends.All(end => offsets.ElementAtOrDefault(end.Key.Partition) >= end.Value), ct);
 
-    private Task<ITableContent> OpenAsync(ImmutableDictionary<string, string> entries, CancellationToken ct) =>
-        context.Worker.Options.OpenTable?.Invoke(entries[TableNames.MetadataEntry], ct)
+    private Task<ITableContent> OpenAsync(StoredState entries, CancellationToken ct) =>
+        context.Worker.Options.OpenTable?.Invoke(entries[TableWriterState.Metadata]!, ct)
             ?? throw new ConnectorException("this worker has no object store: set broker.object-store.url");
 }

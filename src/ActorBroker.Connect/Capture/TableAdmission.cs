@@ -12,12 +12,12 @@ internal sealed record TableCandidate(SourceTable Table, bool IsNamed, string? P
 /// <remarks><see cref="VerdictOf"/> has the exceptions. A table that was left out returns with a truncate event and a snapshot.</remarks>
 internal sealed class TableAdmission(ChangeCapture capture)
 {
-    /// <summary>With a table, names the offset that has its <see cref="TableProblem"/>.</summary>
-    public const string LeftOutPrefix = "left-out ";
+    /// <summary>By table, why it is left out.</summary>
+    public static readonly StateFamily<TableProblem?> Problems = new("left-out ", StateJson.Of<TableProblem>());
     private readonly SourceProgress _progress = capture.Progress;
 
     /// <summary>The topics that the connector wrote before a reset.</summary>
-    private readonly HashSet<string> _inherited = [.. capture.Progress.NamesAfter(WrittenTopics.InheritedPrefix)];
+    private readonly HashSet<string> _inherited = [.. capture.Progress.KeysOf(WrittenTopics.Inherited)];
     private bool _hasDecided;
 
     private enum Verdict
@@ -27,22 +27,22 @@ internal sealed class TableAdmission(ChangeCapture capture)
         Stop,
     }
 
-    public List<string> LeftOut => _progress.NamesAfter(LeftOutPrefix);
+    public List<string> LeftOut => _progress.KeysOf(Problems);
 
     /// <summary>The tables whose records have ended the run's last attempt, until <see cref="Decide"/> has dealt with them.</summary>
-    public List<string> Failed => _progress.NamesAfter(TableProblem.Prefix);
+    public List<string> Failed => _progress.KeysOf(TableProblem.OfLastAttempt);
 
     public bool IsInherited(string table) => _inherited.Count > 0 && _inherited.Contains(capture.Records.TopicOf(table));
 
     /// <returns>Null unless the table is left out.</returns>
-    public TableProblem? StoredProblemOf(SourceTable table) => TableProblem.Parse(_progress[LeftOutPrefix + table]);
+    public TableProblem? StoredProblemOf(SourceTable table) => _progress[Problems[table]];
 
     /// <summary>Adds the problems that do not depend on the kind of database.</summary>
     public async Task<List<TableCandidate>> ExamineAsync(IEnumerable<TableCandidate> candidates, CancellationToken ct)
     {
         // A table keeps its topic, even after it was dropped.
         var claims = new TopicClaims(capture.Records);
-        var owners = _progress.NamesAfter(SnapshotPosition.Prefix).Where(HasTopic)
+        var owners = _progress.KeysOf(SnapshotPosition.All).Where(HasTopic)
             .Union(candidates.Select(each => $"{each.Table}").Where(IsInherited)).ToHashSet();
         foreach (var owner in owners) claims.Claim(owner);
         SourceTable[] tables = [.. candidates.Select(each => each.Table)];
@@ -61,7 +61,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
         return examined;
 
         bool HasTopic(string name) =>
-            SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]) is not { Id: 0, Shape: "" or SnapshotPosition.UnknownShape };
+            _progress[SnapshotPosition.All[name]] is not { Id: 0, Shape: "" or SnapshotPosition.UnknownShape };
     }
 
     /// <summary>Tests whether a problem that the table's records have shown still holds for its present columns.</summary>
@@ -88,11 +88,11 @@ internal sealed class TableAdmission(ChangeCapture capture)
         if (verdicts.Contains(Verdict.Stop) || (isNew && problems.Count > 0)) throw new ConnectorException(string.Join("; ", problems));
         foreach (var (table, _, problem, _) in verdicts[Verdict.LeaveOut])
         {
-            _progress[LeftOutPrefix + table] = $"{(FailureOf(table) ?? StoredProblemOf(table) ?? new("")) with { Text = problem! }}";
+            _progress[Problems[table]] = (FailureOf(table) ?? StoredProblemOf(table) ?? new("")) with { Text = problem! };
         }
 
-        _progress.Retain(LeftOutPrefix, verdicts[Verdict.LeaveOut].Select(each => $"{each.Table}"));
-        _progress.Retain(TableProblem.Prefix, []);
+        _progress.Retain(Problems, verdicts[Verdict.LeaveOut].Select(each => $"{each.Table}"));
+        _progress.Retain(TableProblem.OfLastAttempt, []);
         capture.Alarms.SetSkipped(problems);
         if (capture.Settings.Outbox is { } outbox && !verdicts[Verdict.Capture].Any(each => each.Table.IsOutbox))
         {
@@ -128,5 +128,5 @@ internal sealed class TableAdmission(ChangeCapture capture)
 
     private bool IsCaptured(SourceTable table) => table.Id != 0 && _progress[table].Id == table.Id && StoredProblemOf(table) is null;
 
-    private TableProblem? FailureOf(SourceTable table) => TableProblem.Parse(_progress[TableProblem.Prefix + table]);
+    private TableProblem? FailureOf(SourceTable table) => _progress[TableProblem.OfLastAttempt[table]];
 }

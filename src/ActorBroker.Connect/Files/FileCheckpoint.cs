@@ -8,6 +8,9 @@ namespace ActorBroker.Connect.Files;
 /// <param name="Format">The format in which the file is read. It stays the same if the file is renamed.</param>
 internal sealed record FileCheckpoint(string Format, long Offset = 0, long HeadBytes = 0, string Head = "", string Tail = "")
 {
+    /// <summary>By path.</summary>
+    public static readonly StateFamily<FileCheckpoint?> All = new("", StateJson.Of<FileCheckpoint>());
+
     /// <summary>The offset is within a line that was too long.</summary>
     public bool IsSkipping { get; init; }
 
@@ -23,10 +26,6 @@ internal sealed record FileCheckpoint(string Format, long Offset = 0, long HeadB
     /// <inheritdoc cref="Separator"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? HeaderRow { get; init; }
-
-    public static FileCheckpoint Parse(string position) => JsonSerializer.Deserialize<FileCheckpoint>(position, JsonText.Options)!;
-
-    public string ToSourceOffset() => JsonSerializer.Serialize(this, JsonText.Options);
 
     public FileCheckpoint At(OpenFile file, long offset)
     {

@@ -4,7 +4,7 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Files;
 
 /// <summary>Tails files that grow and are rotated. Its source offsets are a <see cref="FileCheckpoint"/> for each path.</summary>
-internal sealed class FileSource(ConnectorContext context) : SourceConnector
+internal sealed class FileSource(ConnectorContext context) : BuiltInSource
 {
     /// <summary>Two writes within this interval may give a file the same modification time.</summary>
     private static readonly TimeSpan TimestampGranularity = TimeSpan.FromSeconds(3);
@@ -16,8 +16,7 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
     private readonly TimeSpan _interval = context.Settings.Duration(
         "interval", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var checkpoints = CheckpointsOf(positions);
         for (var isFirst = true; ; isFirst = false)
@@ -29,10 +28,10 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
             if (scan.HasSameCheckpoints(checkpoints) || new FolderScan(_selection, checkpoints).HasSameCheckpoints(scan.Checkpoints))
             {
                 Fill(batch, scan);
-                foreach (var gone in checkpoints.Keys.Except(scan.Checkpoints.Keys)) batch.Positions[gone] = null;
+                foreach (var gone in checkpoints.Keys.Except(scan.Checkpoints.Keys)) batch.Changes[FileCheckpoint.All[gone]] = null;
                 foreach (var (path, checkpoint) in scan.Checkpoints.Except(checkpoints))
                 {
-                    batch.Positions[path] = checkpoint.ToSourceOffset();
+                    batch.Changes[FileCheckpoint.All[path]] = checkpoint;
                 }
 
                 checkpoints = scan.Checkpoints;
@@ -43,7 +42,7 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
         }
     }
 
-    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    protected override Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
         var scan = new FolderScan(_selection, CheckpointsOf(positions));
         var bytes = scan.Files.Sum(
@@ -52,8 +51,8 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
         return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no text file {_selection.From} yet" : null));
     }
 
-    private static Dictionary<string, FileCheckpoint> CheckpointsOf(IReadOnlyDictionary<string, string> offsets) =>
-        offsets.ToDictionary(each => each.Key, each => FileCheckpoint.Parse(each.Value));
+    private static Dictionary<string, FileCheckpoint> CheckpointsOf(StateView state) =>
+        state.KeysOf(FileCheckpoint.All).ToDictionary(path => path, path => state[FileCheckpoint.All[path]]!);
 
     private void Fill(SourceBatch batch, FolderScan scan)
     {

@@ -10,14 +10,20 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Http;
 
 /// <summary>Polls a URL, and produces a record for each item that the previous response did not contain.</summary>
-/// <remarks>Source offsets: <c>cursor</c>; <c>etag</c>, of the response for that cursor; <c>seen</c>, a hash of each item of the last
-/// response; <c>largest</c>, the highest item count of a response; <c>alarm</c>, a message for the operator; <c>links</c>, present if Link
-/// headers are followed, and absent from offsets that release 1.0 stored.</remarks>
-internal sealed class PollSource(ConnectorContext context) : SourceConnector
+internal sealed class PollSource(ConnectorContext context) : BuiltInSource
 {
     /// <summary>The hashes of all items must fit in one record.</summary>
     private const int ItemsMax = 50_000;
     private const string LinkCursor = "header:Link";
+
+    /// <summary>The cursor, the ETag of its response, and a hash of each item of the last response.</summary>
+    private static readonly StateEntry<string?> Cursor = new("cursor", StateFormat.Text), ETag = new("etag", StateFormat.Text),
+        Seen = new("seen", StateFormat.Text), Alarm = new("alarm", StateFormat.Text);
+
+    /// <summary>The highest item count of a response.</summary>
+    private static readonly StateEntry<long?> Largest = new("largest", StateFormat.Number);
+    private static readonly StateEntry<bool> FollowsLinks = new("links", StateFormat.FlagOf("followed"));
+
     private readonly RetryingHttpClient _http = new(context, "from");
     private readonly RowTopic _topic = new(context.Settings);
     private readonly string? _items = context.Settings.OptionalText("items");
@@ -39,34 +45,32 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         $"{_http} has more than {_pagesMax} pages (pages-max), {_responseMax} bytes (answer-max) or {ItemsMax} items, " +
         $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once";
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView stored, [EnumeratorCancellation] CancellationToken ct)
     {
-        var state = new PollState(
-            positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
+        var state = new PollState(stored[Cursor], stored[ETag], stored[Seen])
         {
-            Largest = int.Parse(positions.GetValueOrDefault("largest", "0"), CultureInfo.InvariantCulture),
-            Alarm = positions.GetValueOrDefault("alarm"),
+            Largest = (int)(stored[Largest] ?? 0),
+            Alarm = stored[Alarm],
         };
 
         // A connector whose offsets were stored by release 1.0 follows links only if pages-max is set. Otherwise an upgrade would multiply
         // its requests, and produce again the items that have moved to later pages.
-        var followsLinks = _hasPagesMax || positions.Count == 0 || positions.ContainsKey("links");
+        var followsLinks = _hasPagesMax || stored.IsEmpty || stored[FollowsLinks];
         while (true)
         {
             var (before, batch) = (state, new SourceBatch());
-            batch.Positions["links"] = followsLinks ? "followed" : null;
+            batch.Changes[FollowsLinks] = followsLinks;
             if (await PollAsync(before, followsLinks, ct) is { } poll) state = ApplyPoll(poll, before, batch);
-            (batch.Positions["cursor"], batch.Positions["etag"], batch.Positions["seen"]) = state;
-            (batch.Positions["largest"], batch.Positions["alarm"]) = (_itemCursor is null ? null : $"{state.Largest}", state.Alarm);
+            (batch.Changes[Cursor], batch.Changes[ETag], batch.Changes[Seen]) = state;
+            (batch.Changes[Largest], batch.Changes[Alarm]) = (_itemCursor is null ? null : state.Largest, state.Alarm);
             yield return batch;
             if (state.Cursor == before.Cursor || batch.Records.Count == 0) await Task.Delay(_interval, context.Clock, ct);
         }
     }
 
     /// <summary>Reports only alarms: the server does not reveal its backlog.</summary>
-    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
-        Task.FromResult(positions.TryGetValue("alarm", out var alarm) ? new ConnectorLag(0, "records", alarm) : null);
+    protected override Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct) =>
+        Task.FromResult(positions[Alarm] is { } alarm ? new ConnectorLag(0, "records", alarm) : null);
 
     protected override ValueTask CloseAsync()
     {

@@ -9,6 +9,13 @@ namespace ActorBroker.Connect.Lake;
 /// tasks, so no task can undo another's widening.</remarks>
 internal sealed class LakeSchema
 {
+    private static readonly StateFamily<bool> Widened = new("widened ", StateFormat.Flag, StateLifetime.UntilReset);
+    private static readonly StateFamily<DataType?> Columns = new(
+        "columns of ",
+        StateFormat.Optional(text => LakeTypes.FromJson(RowJson.ElementOf(text)),
+            type => LakeTypes.ToJson(type).ToJsonString(JsonText.Options)),
+        StateLifetime.UntilReset);
+
     /// <summary>Each row costs a cell in each column, and all names have to fit one stored record.</summary>
     private const int ColumnsMax = 2000, NameBytesMax = 255;
     private readonly OrderedDictionary<string, DataType> _columns = [];
@@ -19,18 +26,14 @@ internal sealed class LakeSchema
     public LakeSchema(SinkBatch batch, string target)
     {
         (_batch, _target) = (batch, target);
-        _stored = [.. batch.Notes.Where(note => note.Key.StartsWith(StateKeyPrefix, StringComparison.Ordinal))
-            .OrderBy(note => note.Key, StringComparer.Ordinal)
-            .SelectMany(note => LakeTypes.FromJson(RowJson.ElementOf(note.Value)).Fields)];
+        _stored = [.. batch.State.EntriesOf(ColumnsOfTasks).SelectMany(each => each.Value!.Fields)];
         foreach (var (name, type, _) in _stored) _columns[name] = LakeTypes.Wider(_columns.GetValueOrDefault(name), type);
     }
 
     /// <summary>Whether some file has a narrower type for a column than <see cref="Store"/> returned.</summary>
-    public bool HasWidened => _batch.Notes.ContainsKey(WidenedStateKey);
+    public bool HasWidened => _batch.State[Widened[_target]];
 
-    private string StateKeyPrefix => $"columns of {_target} in task ";
-
-    private string WidenedStateKey => $"widened {_target}";
+    private StateFamily<DataType?> ColumnsOfTasks => Columns.Within($"{_target} in task ");
 
     /// <summary>Widens the columns for a row, or rejects it. A field without a schema becomes a column with its first value.</summary>
     public bool TryAdd(RowChange change, Dictionary<string, JsonNode?> row, Func<string, DataType?> declared)
@@ -69,8 +72,8 @@ internal sealed class LakeSchema
         }
 
         var type = DataType.Row("", _columns.Select(column => new DataField(column.Key, column.Value)));
-        _batch.Notes[StateKeyPrefix + _batch.Task.Index] = LakeTypes.ToJson(type).ToJsonString(JsonText.Options);
-        if (_stored.Any(column => column.Type != _columns[column.Name])) _batch.Notes[WidenedStateKey] = "true";
+        _batch.State[ColumnsOfTasks[$"{_batch.Task.Index}"]] = type;
+        if (_stored.Any(column => column.Type != _columns[column.Name])) _batch.State[Widened[_target]] = true;
         return type;
     }
 

@@ -9,7 +9,9 @@ namespace ActorBroker.Connect.Mirror;
 /// cluster. An offset moves back only when the source's does.</summary>
 internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, MirrorSettings settings, MirrorOffsets positions)
 {
-    private const string EntryPrefix = "group ";
+    /// <summary>By partition and group, its offset at the source as of the last pass. So a rewind is seen even if the mirror was
+    /// down.</summary>
+    private static readonly PlaceFamily<long?> SourceOffsets = new("group ", " ", StateFormat.Number);
 
     /// <summary>Groups whose target offset is already at their first unconsumed record. They need no translation until an offset
     /// changes.</summary>
@@ -41,7 +43,7 @@ internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, Mirror
                 await TryAsync(async () =>
                 {
                     if (byGroup.Contains(group.Key)) await CommitAsync(group.Key, byGroup[group.Key], ct);
-                    foreach (var each in group) positions[EntryOf(each.Group, each.Partition)] = $"{each.Source.Offset}";
+                    foreach (var each in group) positions[SourceOffsets[(each.Partition, each.Group)]] = each.Source.Offset.Value;
                 });
             }
 
@@ -49,23 +51,19 @@ internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, Mirror
         });
     }
 
-    /// <summary>The key of the entry that holds a group's offset at the source as of the last pass. It is stored, so a rewind is seen even
-    /// if the mirror was down.</summary>
-    private static string EntryOf(string group, TopicPartition partition) => $"{EntryPrefix}{partition} {group}";
-
     /// <summary>A group that the source has deleted may return with lower offsets. To detect that rewind, the group's stored source offsets
     /// are removed only once it no longer exists in the target cluster either.</summary>
     private async Task ForgetExpiredAsync(List<GroupOffsets> current, CancellationToken ct)
     {
         var groups = current.Select(each => each.Group).ToHashSet();
-        var others = positions.NamesWith(EntryPrefix).Where(name => !groups.Contains(name.Split(' ', 3)[2])).ToList();
+        var others = positions.KeysOf(SourceOffsets).FindAll(key => !groups.Contains(key.Name));
         if (others.Count == 0) return;
         groups.UnionWith((await target.ListGroupsAsync(ct: ct)).Select(group => group.GroupId));
-        foreach (var name in others.Where(name => !groups.Contains(name.Split(' ', 3)[2]))) positions[name] = null;
+        foreach (var key in others.Where(key => !groups.Contains(key.Name))) positions.Remove(SourceOffsets[key]);
     }
 
-    private bool IsRewound(GroupOffsets offsets) => positions[EntryOf(offsets.Group, offsets.Partition)] is { } seen
-        && offsets.Source.Offset.Value < long.Parse(seen, CultureInfo.InvariantCulture);
+    private bool IsRewound(GroupOffsets offsets) =>
+        offsets.Source.Offset.Value < positions[SourceOffsets[(offsets.Partition, offsets.Group)]];
 
     private async Task<IEnumerable<GroupOffsets>> ReadOffsetsAsync(
         string group, Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)

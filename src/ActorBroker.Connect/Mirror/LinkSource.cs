@@ -60,15 +60,11 @@ internal sealed class LinkSource : SourceConnector
                 }
 
                 var current = status.Concat(imported).ToDictionary();
-                current["updated"] = $"{_context.Clock.GetUtcNow():u}";
-                var copied = long.Parse(status["records"], CultureInfo.InvariantCulture);
+                current[LinkEntries.Updated.Name] = $"{_context.Clock.GetUtcNow():u}";
+                var copied = new StateView(status)[LinkEntries.Records]!.Value;
                 var batch = new SourceBatch { RecordsWrittenDirectly = (int)Math.Min(copied - counted, int.MaxValue) };
                 counted += batch.RecordsWrittenDirectly;
-                foreach (var key in positions.Keys.Union(current.Keys))
-                {
-                    batch.Positions[key] = current.GetValueOrDefault(key);
-                }
-
+                foreach (var key in positions.Keys.Union(current.Keys)) batch.Positions[key] = current.GetValueOrDefault(key);
                 positions = current;
                 yield return batch;
             }

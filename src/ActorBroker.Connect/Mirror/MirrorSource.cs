@@ -5,14 +5,13 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>Copies topics, their settings and committed offsets from another cluster. It never writes to the source.</summary>
-internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
+internal sealed class MirrorSource(ConnectorContext context) : BuiltInSource
 {
     private const int AlarmsShown = 5;
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
     private readonly MirrorSettings _settings = new(context);
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         using var source = new BrokerAdmin(_settings.Source);
         var offsets = new MirrorOffsets(positions);
@@ -21,24 +20,22 @@ internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
         var groups = new GroupMirror(source, context.Client.Admin, _settings, offsets);
         while (true)
         {
-            offsets.Batch = new();
             var mirrored = await topics.AlignAsync(ct);
             await groups.SyncAsync(mirrored, ct);
             offsets.Alarm("groups", groups.Error is { } failure ? context.Settings.WithoutSecrets(failure) : null);
-            yield return offsets.Batch;
+            yield return offsets.TakeBatch();
             var alignedAt = context.Clock.GetTimestamp();
             do
             {
-                offsets.Batch = new();
                 await records.FillAsync(mirrored, ct);
-                if (offsets.Batch.Positions.Count > 0) yield return offsets.Batch;
+                if (offsets.Batch.Positions.Count > 0) yield return offsets.TakeBatch();
                 else await Task.Delay(IdlePause, context.Clock, ct);
             }
             while (context.Clock.GetElapsedTime(alignedAt) < _settings.Interval && !groups.IsBehind);
         }
     }
 
-    public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    protected override async Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
         using var source = new BrokerAdmin(_settings.Source);
         var (offsets, topics) = (new MirrorOffsets(positions), await _settings.TopicsAsync(source, ct));

@@ -27,7 +27,8 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
             var slices = await Task.WhenAll(some.Select(each => ReadAsync(mirrored[each], starts[each].Offset, ends[each].Offset, ct)));
             foreach (var (partition, slice) in some.Zip(slices).TakeWhile(_ => !positions.Batch.IsFull))
             {
-                positions[$"{partition}"] = $"{Add(slice, partition, mirrored[partition].Provenance, mirrored[partition].Rules)}";
+                var next = Add(slice, partition, mirrored[partition].Provenance, mirrored[partition].Rules);
+                positions[MirrorOffsets.Next[partition]] = next.Value;
                 _servedAt[partition] = ++_turn;
             }
         }

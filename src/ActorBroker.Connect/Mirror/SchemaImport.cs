@@ -39,12 +39,12 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
             {
                 await ReadAsync(ct);
                 await ApplyAsync(status, ct);
-                status["schemas"] = $"{_next}";
+                status[LinkEntries.Schemas.Name] = $"{_next}";
             }
         }
         catch (Exception failure) when (failure is BrokerException or ConnectorException or JsonException)
         {
-            status["schema *"] = $"{ClusterLink.NotCopied}{topic} at offset {_next}: {failure.Message}";
+            status[LinkEntries.Subjects["*"].Name] = $"{ClusterLink.NotCopied}{topic} at offset {_next}: {failure.Message}";
         }
 
         return status.Concat(_omitted.ExceptBy(status.Keys, entry => entry.Key)).ToDictionary();
@@ -124,7 +124,7 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
         _erased.Add(version);
     }
 
-    private void Omit(string what, string reason) => _omitted[$"schema {what}"] = ClusterLink.NotCopied + reason;
+    private void Omit(string what, string reason) => _omitted[LinkEntries.Subjects[what].Name] = ClusterLink.NotCopied + reason;
 
     private void OmitUnsupported(string subject, Entry? entry)
     {
@@ -180,7 +180,7 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
         {
             if (response is { Status: not 200 })
             {
-                status[$"schema {subject}"] = ClusterLink.NotCopied + response.Body;
+                status[LinkEntries.Subjects[$"{subject}"].Name] = ClusterLink.NotCopied + response.Body;
             }
 
             return response is null or { Status: 200 };

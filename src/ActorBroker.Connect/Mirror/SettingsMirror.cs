@@ -24,18 +24,21 @@ internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions
         "schema.validation.", "confluent.",
     ];
 
+    /// <summary>By topic, the last known settings at the source. Absent if they are not copied.</summary>
+    private static readonly StateFamily<Dictionary<string, string>?> Known = new("settings ", StateJson.Of<Dictionary<string, string>>());
+
     /// <param name="isFollowed">Whether the topic's settings are copied. False if the target topic already has records, which the source's
     /// retention settings might delete.</param>
-    public void Begin(string topic, bool isFollowed) => positions[NameOf(topic)] = isFollowed ? "{}" : null;
+    public void Begin(string topic, bool isFollowed) => positions[Known[topic]] = isFollowed ? [] : null;
 
     /// <param name="entries">Null if the source does not return the settings.</param>
     public async Task SyncAsync(string topic, string copy, IReadOnlyList<ConfigEntry>? entries, CancellationToken ct)
     {
-        if (positions[NameOf(topic)] is not { } stored) return;
-        positions.Alarm(
-            NameOf(topic), entries is null ? $"the source does not return the settings of {topic}: allow DescribeConfigs there" : null);
+        if (positions[Known[topic]] is not { } before) return;
+        positions.Alarm($"settings {topic}",
+            entries is null ? $"the source does not return the settings of {topic}: allow DescribeConfigs there" : null);
         if (entries is null) return;
-        var (before, wanted) = (JsonSerializer.Deserialize<Dictionary<string, string>>(stored)!, Wanted(entries));
+        var wanted = Wanted(entries);
         var changed = wanted.Keys.Union(before.Keys).Where(name => wanted.GetValueOrDefault(name) != before.GetValueOrDefault(name));
         if (before.Count == 0)
         {
@@ -44,10 +47,8 @@ internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions
         }
 
         await AlterAsync(copy, [.. changed], wanted, ct);
-        positions[NameOf(topic)] = JsonSerializer.Serialize(wanted);
+        positions[Known[topic]] = wanted;
     }
-
-    private static string NameOf(string topic) => $"settings {topic}";
 
     private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Log;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Mirror;
 
@@ -13,6 +14,10 @@ internal sealed class TombstoneLossDetector(MirrorOffsets positions, TimeProvide
     /// <summary>How many times a partition's entry is renewed within <c>delete.retention.ms</c>.</summary>
     private const int Renewals = 4;
     private const long RenewalMinMs = 1000;
+
+    private static readonly StateFamily<TopicPartition, long[]?> Progress = new("read ", KeyFormat.Partition, StateFormat.Optional(
+        text => Array.ConvertAll(text.Split(' '), number => long.Parse(number, CultureInfo.InvariantCulture)),
+        numbers => string.Join(' ', numbers)));
 
     public static string SubjectOf(string topic) => $"tombstones {topic}";
 
@@ -28,11 +33,10 @@ internal sealed class TombstoneLossDetector(MirrorOffsets positions, TimeProvide
     {
         if (partition.TombstoneRetentionMs is not { } retention) return;
         var (name, now) = (partition.Source.Partition, clock.GetUtcNow().ToUnixTimeMilliseconds());
-        var (entry, next) = ($"read {name}", positions.NextOf(name));
-        var stored = positions[entry]?.Split(' ').Select(number => long.Parse(number, CultureInfo.InvariantCulture)).ToArray();
-        if (next is not { } from || stored is not [var reachedAt, var goalAt, var goal])
+        var (entry, next) = (Progress[name], positions.NextOf(name));
+        if (next is not { } from || positions[entry] is not [var reachedAt, var goalAt, var goal])
         {
-            if (next is null || positions[entry] is null) positions[entry] = $"{now} {now} {end}";
+            if (next is null || positions[entry] is null) positions[entry] = [now, now, end.Value];
             return;
         }
 
@@ -46,11 +50,11 @@ internal sealed class TombstoneLossDetector(MirrorOffsets positions, TimeProvide
                     + $"deleted: delete {partition.Target.Partition.Topic} here to have it copied again");
             }
 
-            positions[entry] = $"{now} {now} {end}";
+            positions[entry] = [now, now, end.Value];
         }
         else if (from.Value >= goal && now - goalAt >= Math.Max(retention / Renewals, RenewalMinMs))
         {
-            positions[entry] = $"{goalAt} {now} {end}";
+            positions[entry] = [goalAt, now, end.Value];
         }
     }
 

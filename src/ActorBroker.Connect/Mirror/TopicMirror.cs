@@ -14,6 +14,10 @@ internal sealed record MirroredPartition(PartitionBatches Source, PartitionBatch
 /// <summary>Ensures that each source topic has a target topic with at least as many partitions.</summary>
 internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdmin, MirrorSettings settings, MirrorOffsets positions)
 {
+    private static readonly StateEntry<string?> SourceCluster = new("cluster", StateFormat.Text);
+
+    /// <summary>By topic, its ID at the source and that of its copy.</summary>
+    private static readonly StateFamily<string[]> TopicIds = new("topic ", StateFormat.ListOf(' '));
     private readonly SettingsMirror _configs = new(targetAdmin, positions);
 
     /// <returns>The mirrored partitions, by source partition.</returns>
@@ -27,11 +31,11 @@ internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdm
                 $"the setting from leads to this cluster itself, {targetClusterId}: name brokers of the other one");
         }
 
-        if ((positions["cluster"] ??= source) != source)
+        if ((positions[SourceCluster] ??= source) != source)
         {
             throw new ConnectorException(
-                $"the setting from leads to cluster {source}, and the offsets are of {positions["cluster"]}: give that cluster a connector "
-                    + "of its own");
+                $"the setting from leads to cluster {source}, and the offsets are of {positions[SourceCluster]}: give that cluster a "
+                    + "connector of its own");
         }
 
         var (topics, audit) = (await settings.TopicsAsync(sourceAdmin, ct), await AuditTopicAsync(cluster, ct));
@@ -96,14 +100,14 @@ internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdm
     /// <returns>The source topic's ID when mirroring began. Brokers before Kafka 2.8 have no topic IDs.</returns>
     private async Task<string> PairAsync(TopicDescription topic, TopicDescription copy, CancellationToken ct)
     {
-        if (positions[$"topic {topic.Name}"]?.Split(' ') is [var id, var copyId] && copyId == $"{copy.Id}")
+        if (positions[TopicIds[topic.Name]] is [var id, var copyId] && copyId == $"{copy.Id}")
         {
             return id == $"{topic.Id}" || id == $"{Guid.Empty}" ? id : throw new ConnectorException(
                 $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied again, or name "
                     + "it in the setting exclude");
         }
 
-        positions[$"topic {topic.Name}"] = $"{topic.Id} {copy.Id}";
+        positions[TopicIds[topic.Name]] = [$"{topic.Id}", $"{copy.Id}"];
         positions.ForgetOffsets(topic.Name);
         positions.Alarm(TombstoneLossDetector.SubjectOf(topic.Name), null);
         _configs.Begin(topic.Name, isFollowed: await IsUnusedAsync(targetAdmin, copy, ct));

@@ -9,12 +9,14 @@ namespace ActorBroker.Connect.MongoDb;
 /// <summary>The collections that a run captures: their columns, and when their documents must be read again.</summary>
 internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings settings)
 {
-    public const string PartitionsPrefix = "partitions ", UuidPrefix = "uuid ";
+    public static readonly StateFamily<long?> PartitionCounts = new("partitions ", StateFormat.Number);
+    public static readonly StateFamily<string?> Uuids = new("uuid ", StateFormat.Text);
 
-    /// <summary>Marks a collection whose running snapshot began with narrower columns, and is followed by another.</summary>
-    private const string RepeatPrefix = "repeat ";
-    /// <summary>Marks a dropped collection that is known only by its topic, so its name may be an escaped one.</summary>
-    private const string ByTopicPrefix = "by-topic ";
+    /// <summary>Whether a collection's running snapshot began with narrower columns, and is followed by another.</summary>
+    private static readonly StateFamily<bool> Repeats = new("repeat ", StateFormat.Flag);
+
+    /// <summary>Whether a dropped collection is known only by its topic, so that its name may be an escaped one.</summary>
+    private static readonly StateFamily<bool> ByTopic = new("by-topic ", StateFormat.Flag);
 
     private readonly SourceProgress _progress = capture.Progress;
     private readonly Dictionary<string, CollectionLayout?> _known = [];
@@ -31,7 +33,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     public bool HasNew { get; private set; }
 
     /// <summary>The names in the offsets, including those of dropped and deselected collections.</summary>
-    public IEnumerable<string> Stored => _progress.NamesAfter($"{SnapshotPosition.Prefix}{settings.Database}.");
+    public IEnumerable<string> Stored => _progress.KeysOf(SnapshotPosition.All.Within($"{settings.Database}."));
 
     /// <summary>Returns a collection, and begins to capture it if it is new.</summary>
     /// <param name="isEmpty">It is first seen in the change stream, which therefore has all its documents.</param>
@@ -90,7 +92,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         // A collection that was dropped since can still be in the change stream.
         foreach (var name in _refused.Keys.Except(_candidates.Keys).ToList()) Find(name);
-        capture.Admission.Decide([.. _candidates.Values], [], hasPosition: _hasDecided || _progress[StreamPosition.Name] is not null);
+        capture.Admission.Decide([.. _candidates.Values], [], hasPosition: _hasDecided || _progress.Has(StreamPosition.Entry));
         _hasDecided = true;
     }
 
@@ -103,7 +105,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         if (_known.ContainsKey(escaped) || _known.Keys.Any(name => RouteTemplate.Escape(name) == escaped)) return null;
         var table = Find(escaped, isEmpty: false)?.Table;
-        if (table is not null) _progress[ByTopicPrefix + table] = "true";
+        if (table is not null) _progress[ByTopic[table]] = true;
         return table;
     }
 
@@ -113,12 +115,12 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         var isChanged = layout.Fit(document);
         if (layout.OmitsFields)
         {
-            capture.Alarms.Raise(layout.Table, "fields", $"its documents have more than {CollectionLayout.ColumnsMax} different fields, "
-                + "and the others are left out (first choose some with the setting pick, or set documents=extended-json)");
+            capture.Alarms.Raise(layout.Table, LossCause.Fields, $"its documents have more than {CollectionLayout.ColumnsMax} different "
+                + "fields, and the others are left out (first choose some with the setting pick, or set documents=extended-json)");
         }
 
         if (!isChanged) return;
-        _progress[CollectionLayout.Prefix + layout.Table] = layout.ToString();
+        layout.StoreIn(_progress);
         MatchMasks();
         if (capture.Masks.ProblemWith(layout.Table) is { } problem) throw new TableProblemException($"{layout.Table}", new(problem));
         RecordShape(layout.Table);
@@ -128,12 +130,12 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     public void Reread(SourceTable table)
     {
         _progress[table] = _progress[table] with { IsDone = false, IsRepeated = true, After = null };
-        _progress[RepeatPrefix + table] = null;
+        _progress[Repeats[table]] = false;
     }
 
     public void CompleteSnapshot(SourceTable table)
     {
-        if (_progress[RepeatPrefix + table] is not null) Reread(table);
+        if (_progress[Repeats[table]]) Reread(table);
         else _progress[table] = _progress[table] with { IsDone = true, After = null };
     }
 
@@ -142,7 +144,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         capture.Truncate(table, origin);
         _progress[table] = _progress[table] with { IsDone = true, IsStale = false, After = null };
-        (_progress[RepeatPrefix + table], _progress[UuidPrefix + table]) = (null, null);
+        (_progress[Repeats[table]], _progress[Uuids[table]]) = (false, null);
     }
 
     /// <summary>Raises an alarm for a document that cannot be published as it is.</summary>
@@ -165,15 +167,15 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         HasNew = false;
         foreach (var table in All.Select(layout => layout.Table))
         {
-            var count = $"{await capture.Records.PartitionsAsync(table, ct)}";
-            if (_progress[PartitionsPrefix + table] is { } before && before != count) capture.Invalidate(table);
-            _progress[PartitionsPrefix + table] = count;
+            var count = await capture.Records.PartitionsAsync(table, ct);
+            if (_progress[PartitionCounts[table]] is { } before && before != count) capture.Invalidate(table);
+            _progress[PartitionCounts[table]] = count;
         }
     }
 
     private void MatchMasks() => capture.Masks.Match(settings.Masked is [] ? [] :
     [
-        .. from name in _progress.NamesAfter($"{CollectionLayout.Prefix}{settings.Database}.")
+        .. from name in _progress.KeysOf(CollectionLayout.All.Within($"{settings.Database}."))
         where settings.Selects(name)
         select (FindCaptured(name) ?? LayoutOf(name)).Table,
     ]);
@@ -184,7 +186,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         var table = new SourceTable(1, settings.Database, name);
         var id = _progress[table].Id is not 0 and var known ? known
             : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{capture.Context.OffsetsId} {table}")) | 1;
-        return new(settings, table with { Id = id }, capture.Records.TopicOf(table), _progress[CollectionLayout.Prefix + table]);
+        return new(settings, table with { Id = id }, capture.Records.TopicOf(table), _progress);
     }
 
     /// <summary>Hands the topic of a collection from <see cref="AddDropped"/> to the one that has returned under its real name.</summary>
@@ -192,10 +194,10 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         var escaped = RouteTemplate.Escape(table.Name);
         if (FindCaptured(escaped)?.Table is not { } dropped) return false;
-        if (_progress[ByTopicPrefix + dropped] is null || _progress[UuidPrefix + dropped] is not null) return false;
+        if (!_progress[ByTopic[dropped]] || _progress.Has(Uuids[dropped])) return false;
         capture.Alarms.Clear(dropped);
-        _progress[dropped] = new();
-        (_progress[SnapshotPosition.Prefix + dropped], _progress[ByTopicPrefix + dropped]) = (null, null);
+        _progress.Remove(SnapshotPosition.All[dropped]);
+        _progress[ByTopic[dropped]] = false;
         return _known.Remove(escaped);
     }
 
@@ -204,7 +206,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
     {
         var topic = capture.Records.TopicOf(table);
         _progress.Batch.Reject(Encoding.UTF8.GetBytes(BsonText.Canonical(id)), topic, reason);
-        _progress.Batch.Positions[SourceRun.RejectionAlarmOf(topic)] = alarm;
+        _progress.Batch.Changes[SourceRun.RejectionAlarmOf(topic)] = alarm;
     }
 
     /// <summary>A new column needs no snapshot, because no earlier document had the field. A widened one does.</summary>
@@ -215,6 +217,6 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         _progress[table] = at with { Shape = table.Shape };
         if (!isWidened || !settings.RepeatsSnapshots || capture.History.Of(table) is null) return;
         if (at.IsDone) Reread(table);
-        else if (at.After is not null) _progress[RepeatPrefix + table] = "true";
+        else if (at.After is not null) _progress[Repeats[table]] = true;
     }
 }

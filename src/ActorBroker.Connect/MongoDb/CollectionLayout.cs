@@ -10,7 +10,9 @@ namespace ActorBroker.Connect.MongoDb;
 /// are only ever added and widened.</summary>
 internal sealed class CollectionLayout
 {
-    public const string Prefix = "fields ";
+    /// <summary>By collection, the type of each field, in the order of the columns.</summary>
+    public static readonly StateFamily<OrderedDictionary<string, FieldType?>?> All =
+        new("fields ", StateJson.Of<OrderedDictionary<string, FieldType?>>());
 
     /// <summary>Protobuf field numbers from 2,000 on are taken, and every record lists all columns.</summary>
     public const int ColumnsMax = 1000;
@@ -22,18 +24,16 @@ internal sealed class CollectionLayout
     private FieldType[] _types = [];
     private byte[][] _names = [];
 
-    /// <param name="stored">An earlier result of <see cref="ToString"/>.</param>
-    public CollectionLayout(MongoSettings settings, SourceTable table, string topic, string? stored)
+    public CollectionLayout(MongoSettings settings, SourceTable table, string topic, StateView state)
     {
-        (_settings, _topic, Table, UuidOffset) = (settings, topic, table, CapturedCollections.UuidPrefix + table);
-        _fields = stored is null ? new() { [Id] = null } : JsonSerializer.Deserialize<OrderedDictionary<string, FieldType?>>(stored)!;
+        (_settings, _topic, Table, Uuid) = (settings, topic, table, CapturedCollections.Uuids[table]);
+        _fields = state[All[table]] ?? new() { [Id] = null };
         Describe();
     }
 
     public SourceTable Table { get; private set; }
 
-    /// <summary>The name of the offset that holds the collection's UUID.</summary>
-    public string UuidOffset { get; }
+    public StateEntry<string?> Uuid { get; }
 
     /// <summary>Whether the last document of <see cref="Fit"/> has fields beyond <see cref="ColumnsMax"/>.</summary>
     public bool OmitsFields { get; private set; }
@@ -85,7 +85,7 @@ internal sealed class CollectionLayout
         return row;
     }
 
-    public override string ToString() => JsonSerializer.Serialize(_fields);
+    public void StoreIn(StateEditor state) => state[All[Table]] = _fields;
 
     /// <param name="likely">Most documents have their fields in the order of the columns, and then no name is decoded.</param>
     private int IndexOf(RawField field, int likely) =>

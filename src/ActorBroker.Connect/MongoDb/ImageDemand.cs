@@ -8,12 +8,13 @@ namespace ActorBroker.Connect.MongoDb;
 /// offsets, because a collection may have had images at the stream's position, and have none now.</remarks>
 internal sealed class ImageDemand(MongoConnection mongo, MongoSettings settings, SourceProgress progress)
 {
-    private const string Offset = "images", Option = "changeStreamPreAndPostImages";
+    private const string Option = "changeStreamPreAndPostImages";
+    private static readonly StateEntry<bool> Asks = new("images", StateFormat.FlagOf("on"));
 
     /// <summary>A time by which no selected collection had images any more; 0 if none is known.</summary>
     private ulong _endedAt;
 
-    public bool IsOn => progress[Offset] is not null;
+    public bool IsOn => progress[Asks];
 
     /// <summary>Starts asking if a collection has images, and stops when the stream has passed the last of them.</summary>
     public async Task ReviewAsync(StreamPosition position, CancellationToken ct)
@@ -26,7 +27,7 @@ internal sealed class ImageDemand(MongoConnection mongo, MongoSettings settings,
         else if (IsOn)
         {
             if (_endedAt == 0) _endedAt = StreamPosition.LastWriteOf(await mongo.HelloAsync(ct), isMajority: false);
-            if (position.Through >= _endedAt) (progress[Offset], _endedAt) = (null, 0);
+            if (position.Through >= _endedAt) (progress[Asks], _endedAt) = (false, 0);
         }
     }
 
@@ -43,7 +44,7 @@ internal sealed class ImageDemand(MongoConnection mongo, MongoSettings settings,
     private static bool Enables(BsonValue? options) =>
         ((options as BsonDocument)?.GetValue(Option, null) as BsonDocument)?.GetValue("enabled", false).ToBoolean() == true;
 
-    private void Begin() => (progress[Offset], _endedAt) = ("on", 0);
+    private void Begin() => (progress[Asks], _endedAt) = (true, 0);
 
     /// <summary>A rename does not tell which options the collection has.</summary>
     private bool MayEnable(ChangeEvent change) => change.Operation is "create" or "modify"

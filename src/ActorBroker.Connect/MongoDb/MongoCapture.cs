@@ -91,7 +91,7 @@ internal sealed class MongoCapture(
 
     private SourceBatch TakeBatch()
     {
-        _progress[StreamPosition.Name] = _position.ToString();
+        _progress[StreamPosition.Entry] = _position;
         return _progress.TakeBatch();
     }
 
@@ -145,7 +145,7 @@ internal sealed class MongoCapture(
         }
 
         if (layout is null) return;
-        if (change.Uuid is { } uuid && !Replaced.Contains(layout.Table.Name)) _progress[layout.UuidOffset] = uuid;
+        if (change.Uuid is { } uuid && !Replaced.Contains(layout.Table.Name)) _progress[layout.Uuid] = uuid;
 
         // An update whose document is gone is followed by its delete, or by a truncate.
         if (after is null && operation != "delete") return;

@@ -9,9 +9,10 @@ using MongoDB.Driver;
 namespace ActorBroker.Connect.MongoDb;
 
 /// <summary>Captures the documents of a database's collections, and their changes.</summary>
-internal sealed class MongoSource : SourceConnector, IVerifiable
+internal sealed class MongoSource : DatabaseSource, IVerifiable
 {
-    private const string DatabaseOffset = "database", ProcessOffset = "server-process", RequestPrefix = "request ";
+    private static readonly StateEntry<string?> Database = new("database", StateFormat.Text),
+        ServerProcess = new("server-process", StateFormat.Text);
 
     /// <summary>MongoDB 6.0, whose change streams first have old documents and collection UUIDs.</summary>
     private const int WireVersionMin = 17, SampleSize = 1000;
@@ -31,12 +32,9 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
 
     internal override SchemaEncoding? Schemas { get; }
 
-    internal override bool DeletesMovedRows => true;
-
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (capture, stored) = (Open(positions), StreamPosition.Read(positions));
+        var (capture, stored) = (Open(positions), positions[StreamPosition.Entry]);
         using var records = capture.Records;
         ThrowIfKeysChanged(capture.Progress, stored is not null);
         KeepRefusedFields(capture);
@@ -65,9 +63,9 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
 
     /// <summary>The age of the oldest change that is not published. Asking for it also finds a lost position while the connector is
     /// paused.</summary>
-    public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    protected override async Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
-        if (StreamPosition.Read(positions) is not { } position) return null;
+        if (positions[StreamPosition.Entry] is not { } position) return null;
         var now = (await _mongo.HelloAsync(ct))["localTime"].AsBsonDateTime.MillisecondsSinceEpoch / 1000;
         await using var stream = OpenStream();
         var next = await stream.PeekAsync(position.ForLag(), MeasurementTimeout, ct) ?? position.Through;
@@ -77,20 +75,18 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
-        var capture = Open(await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(StreamPosition.Name), ct));
+        var capture = Open(await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(StreamPosition.Entry), ct));
         using var records = capture.Records;
         await foreach (var result in new MongoVerifier(capture, _settings, _mongo, context, common).RunAsync(ct)) yield return result;
     }
 
-    internal override async Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    internal override async Task CheckPositionAsync(StateView offsets, CancellationToken ct)
     {
-        if (StreamPosition.Read(offsets) is not { } position) return;
+        if (offsets[StreamPosition.Entry] is not { } position) return;
         await AwaitMajorityAsync(await CheckServerAsync(ct), ct);
         await using var stream = OpenStream();
         await stream.CheckHistoryAsync(position, MeasurementTimeout, ct);
     }
-
-    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
 
     protected override ValueTask CloseAsync()
     {
@@ -103,16 +99,16 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         ChangeCapture capture, CapturedCollections collections, StreamPosition position, BsonDocument primary)
     {
         var process = position.LastEvent == 0 ? $"{primary["topologyVersion"]["processId"]}" : null;
-        if (process is not null && capture.Progress[ProcessOffset] is { } previous && previous != process)
+        if (process is not null && capture.Progress[ServerProcess] is { } previous && previous != process)
         {
-            capture.Alarms.RaiseForAll(collections.All.Select(each => each.Table), "restore",
+            capture.Alarms.RaiseForAll(collections.All.Select(each => each.Table), LossCause.Restore,
                 "MongoDB restarted or failed over before their first change, and may have been restored");
         }
 
-        capture.Progress[ProcessOffset] = process;
+        capture.Progress[ServerProcess] = process;
     }
 
-    private ChangeCapture Open(IReadOnlyDictionary<string, string> offsets) =>
+    private ChangeCapture Open(StateView offsets) =>
         new(_context, _settings, new(_context, _settings, new MongoDialect()), new(offsets));
 
     private OplogStream OpenStream() => new(_mongo, _settings);
@@ -120,9 +116,9 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     /// <summary>Only the discarded batch has the types that the registry refused, and a collection stays out until those fit.</summary>
     private void KeepRefusedFields(ChangeCapture capture)
     {
-        foreach (var name in capture.Admission.Failed.Select(table => CollectionLayout.Prefix + table))
+        foreach (var fields in capture.Admission.Failed.Select(table => CollectionLayout.All[table]))
         {
-            capture.Progress[name] = _lastAttempt![name];
+            capture.Progress[fields] = _lastAttempt![fields];
         }
 
         _lastAttempt = capture.Progress;
@@ -131,10 +127,10 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     private void ThrowIfKeysChanged(SourceProgress progress, bool hasStarted)
     {
         ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted);
-        if ((progress[DatabaseOffset] ??= _settings.Database) != _settings.Database)
+        if ((progress[Database] ??= _settings.Database) != _settings.Database)
         {
             throw new ConnectorException(
-                $"the connector has read the database {progress[DatabaseOffset]}: create another for {_settings.Database}");
+                $"the connector has read the database {progress[Database]}: create another for {_settings.Database}");
         }
     }
 
@@ -208,7 +204,7 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         foreach (var name in stored.Order(StringComparer.Ordinal).Union(uuids.Keys.Order(StringComparer.Ordinal)))
         {
             var (table, layout) = (new SourceTable(1, _settings.Database, name), collections.Find(name, isEmpty: false));
-            var (uuid, uuidOffset) = (uuids.GetValueOrDefault(name), CapturedCollections.UuidPrefix + table);
+            var (uuid, uuidOffset) = (uuids.GetValueOrDefault(name), CapturedCollections.Uuids[table]);
             if (layout is null)
             {
                 // Its changes are no longer published, so if it is selected again, its topic has outdated rows.
@@ -239,8 +235,8 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
     private async Task FindDroppedAsync(ChangeCapture capture, CapturedCollections collections, CancellationToken ct)
     {
         var (progress, database) = (capture.Progress, RouteTemplate.Escape($"{_settings.Database}."));
-        progress.NamesAfter($"{WrittenTopics.InheritedPrefix}{_context.Name}.{database}").ForEach(name => collections.AddDropped(name));
-        if (progress[StreamPosition.Name] is not null) return;
+        progress.KeysOf(WrittenTopics.Inherited.Within($"{_context.Name}.{database}")).ForEach(name => collections.AddDropped(name));
+        if (progress.Has(StreamPosition.Entry)) return;
 
         // Such a topic may be another program's, so only the user can have it truncated.
         var unrecorded = await PreviouslyCapturedTables.FindTablesAsync(
@@ -249,18 +245,15 @@ internal sealed class MongoSource : SourceConnector, IVerifiable
         {
             if (collections.AddDropped(name[database.Length..]) is not { } table) continue;
             progress[table] = progress[table] with { IsStale = false };
-            capture.Alarms.Raise(table, "reset", "its topic has records, and the collection does not exist");
+            capture.Alarms.Raise(table, LossCause.Reset, "its topic has records, and the collection does not exist");
         }
     }
 
-    /// <summary>A request stays in the settings, so its token is stored. Tokens from before an offset reset are ignored.</summary>
     private void ScheduleRequests(ChangeCapture capture, CapturedCollections collections, bool isFirstStart)
     {
         var progress = capture.Progress;
-        foreach (var (pattern, token) in _settings.SnapshotRequests.Where(each => progress[RequestPrefix + each.Key] != each.Value))
+        foreach (var pattern in capture.TakeSnapshotRequests(isFirstStart))
         {
-            progress[RequestPrefix + pattern] = token;
-            if (isFirstStart) continue;
             SourceTable[] tables = [.. collections.All.Select(each => each.Table).Where(table => _settings.Matches(pattern, table.Name))];
             var isLeftOut = capture.Admission.LeftOut.Exists(table => _settings.Matches(pattern, table[(_settings.Database.Length + 1)..]));
             if (tables is [] && !isLeftOut) throw new ConnectorException($"{pattern} is not a collection that the connector captures");

@@ -71,7 +71,7 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
             ? new($"{target} is a view or a time series, and has no keys: give another name with the setting routes.TOPIC")
             : new ConnectorException(
                 $"the collection {target} lacks what was written to it: it was dropped or replaced",
-                new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.NoteOf(target) || LastKeys.IsOf(target, note)));
+                new SinkLossException(SinkLoss.Replaced, note => note == StoreSink.Targets[target].Name || LastKeys.IsOf(target, note)));
     }
 
     public async Task<string?> ReadPositionAsync(TopicPartition partition, CancellationToken ct) =>

@@ -18,20 +18,19 @@ internal sealed class MongoVerifier(
     protected override async Task<SourceTable[]> TablesAsync(CancellationToken ct)
     {
         var offsets = await CatchUpAsync(_ => true, ct);
-        var progress = new SourceProgress(offsets);
-        var names = progress.NamesAfter($"{SnapshotPosition.Prefix}{settings.Database}.").Where(settings.Selects)
-            .Except(progress.NamesAfter($"{TableAdmission.LeftOutPrefix}{settings.Database}."));
+        var names = offsets.KeysOf(SnapshotPosition.All.Within($"{settings.Database}.")).Where(settings.Selects)
+            .Except(offsets.KeysOf(TableAdmission.Problems.Within($"{settings.Database}.")));
         return _records.Tables = [.. names.Order(StringComparer.Ordinal).Select(name => LayoutOf(name, offsets).Table)];
     }
 
-    protected override async Task<(SourceTable Table, Func<IReadOnlyDictionary<string, string>, Task<bool>> IsUnchanged)> AwaitStableAsync(
+    protected override async Task<(SourceTable Table, Func<StateView, Task<bool>> IsUnchanged)> AwaitStableAsync(
         SourceTable table, CancellationToken ct)
     {
         var partitions = await _records.PartitionsAsync(table, ct);
-        var offsets = await CatchUpAsync(each => IsComplete(table, each)
-            && int.Parse(each.GetValueOrDefault(CapturedCollections.PartitionsPrefix + table, "-1"), null) >= partitions, ct);
-        var (layout, name) = (_layout = LayoutOf(table.Name, offsets), CollectionLayout.Prefix + table);
-        return (layout.Table, later => Task.FromResult(later.GetValueOrDefault(name) == offsets.GetValueOrDefault(name)));
+        var offsets = await CatchUpAsync(
+            each => IsComplete(table, each) && each[CapturedCollections.PartitionCounts[table]] >= partitions, ct);
+        _layout = LayoutOf(table.Name, offsets);
+        return (_layout.Table, later => Task.FromResult(later.AgreesWith(offsets, CollectionLayout.All[table])));
     }
 
     /// <summary>A change stream has only changes that a majority has committed, and those are visible.</summary>
@@ -43,19 +42,18 @@ internal sealed class MongoVerifier(
         return ReferenceEquals(_layout!.Table, table);
     }
 
-    protected override async Task<ImmutableDictionary<string, string>> CatchUpAsync(
-        Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct)
+    protected override async Task<StoredState> CatchUpAsync(
+        Func<StoredState, bool> isReady, CancellationToken ct)
     {
         var time = StreamPosition.LastWriteOf(await mongo.HelloAsync(ct), isMajority: false);
         return await Context.AwaitOffsetsAsync(
-            Context.Connector, "catch up", offsets => StreamPosition.Read(offsets)?.Through >= time && isReady(offsets), ct);
+            Context.Connector, "catch up", offsets => offsets[StreamPosition.Entry]?.Through >= time && isReady(offsets), ct);
     }
 
-    private CollectionLayout LayoutOf(string name, ImmutableDictionary<string, string> offsets)
+    private CollectionLayout LayoutOf(string name, StoredState offsets)
     {
         var table = new SourceTable(1, settings.Database, name);
-        return new(settings, table with { Id = PositionOf(table, offsets).Id }, _records.TopicOf(table),
-            offsets.GetValueOrDefault(CollectionLayout.Prefix + table));
+        return new(settings, table with { Id = PositionOf(table, offsets).Id }, _records.TopicOf(table), offsets);
     }
 
     /// <summary>Ends early at a document that needs other columns than the connector has.</summary>

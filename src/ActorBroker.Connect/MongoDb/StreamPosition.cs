@@ -10,16 +10,13 @@ namespace ActorBroker.Connect.MongoDb;
 /// <param name="Token">The resume token as JSON; null before the first reply.</param>
 internal sealed record StreamPosition(ulong Through, ulong LastEvent = 0, string? Token = null)
 {
-    public const string Name = "changes";
+    public static readonly StateEntry<StreamPosition?> Entry = new("changes", StateJson.Of<StreamPosition>());
 
     /// <summary>The time of the last write before the connector was created. The stream begins with that write, which is skipped.</summary>
     public ulong Start { get; init; }
 
     /// <summary>At least this many events with the time <see cref="LastEvent"/> were read, which makes them one transaction.</summary>
     public long TransactionEvents { get; init; }
-
-    public static StreamPosition? Read(IReadOnlyDictionary<string, string> offsets) =>
-        offsets.TryGetValue(Name, out var text) ? JsonSerializer.Deserialize<StreamPosition>(text, JsonText.Options) : null;
 
     public static ulong TimeOf(BsonValue timestamp) => (ulong)timestamp.AsBsonTimestamp.Value;
 
@@ -55,6 +52,4 @@ internal sealed record StreamPosition(ulong Through, ulong LastEvent = 0, string
         var time = ulong.Parse(token["_data"].AsString.AsSpan(2, 16), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         return this with { Through = Math.Max(Through, page.Documents is [] ? time : time - 1), Token = BsonText.Canonical(token) };
     }
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }

@@ -6,8 +6,8 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Follows the selected tables that the catalog does not list. They are gone, or the account may not see them.</summary>
 internal sealed class AbsentTables(MySqlCapture capture)
 {
-    /// <summary>With a table, names the offset that is set while only the binlog shows it.</summary>
-    private const string Prefix = "unlisted ";
+    /// <summary>By table, its database and name, while only the binlog shows it.</summary>
+    private static readonly StateFamily<string[]?> Stored = new("unlisted ", StateJson.Of<string[]>());
     private readonly BinlogProgress _progress = capture.Progress;
 
     /// <summary>By table, a place before which it had left the catalog.</summary>
@@ -19,9 +19,7 @@ internal sealed class AbsentTables(MySqlCapture capture)
     public bool IsDue => _awaited is { } place && !_progress.Reached.IsBefore(place);
 
     /// <summary>The tables that exist according to the binlog, but were not in the last list.</summary>
-    public List<TableName> Unlisted => _progress.NamesAfter(Prefix)
-        .ConvertAll(name => JsonSerializer.Deserialize<string[]>(_progress[Prefix + name]!)!)
-        .ConvertAll(name => new TableName(name[0], name[1]));
+    public List<TableName> Unlisted => _progress.EntriesOf(Stored).ConvertAll(each => new TableName(each.Value![0], each.Value[1]));
 
     public void SetListed(IEnumerable<TableName> tables)
     {
@@ -34,17 +32,17 @@ internal sealed class AbsentTables(MySqlCapture capture)
     public bool Add(TableName table)
     {
         table = capture.Settings.Fold(table);
-        if (_listed.Contains(table) || _progress[Prefix + table] is not null || !capture.Settings.IsSelected(table)
+        if (_listed.Contains(table) || _progress.Has(Stored[table]) || !capture.Settings.IsSelected(table)
             || capture.Settings.IsNamed(table))
         {
             return false;
         }
 
-        _progress[Prefix + table] = JsonSerializer.Serialize((string[])[table.Database, table.Table]);
+        _progress[Stored[table]] = [table.Database, table.Table];
         return true;
     }
 
-    public void Remove(TableName table) => _progress[Prefix + capture.Settings.Fold(table)] = null;
+    public void Remove(TableName table) => _progress[Stored[capture.Settings.Fold(table)]] = null;
 
     public void Follow(LoggedStatement statement)
     {

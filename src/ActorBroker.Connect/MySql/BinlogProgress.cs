@@ -15,10 +15,7 @@ internal sealed record BinlogPosition(
     string Gtids, bool IsMariaDb, string Server, BinlogPlace Reached, BinlogMark? Mark,
     Dictionary<string, Dictionary<string, long>> Partial)
 {
-    public const string Name = "changes";
-
-    public static BinlogPosition? Read(IReadOnlyDictionary<string, string> offsets) =>
-        offsets.GetValueOrDefault(Name) is { } text ? JsonSerializer.Deserialize<BinlogPosition>(text, JsonText.Options) : null;
+    public static readonly StateEntry<BinlogPosition?> Entry = new("changes", StateJson.Of<BinlogPosition>());
 }
 
 /// <summary>The source offsets of a run, with its position in the binlog.</summary>
@@ -26,11 +23,11 @@ internal sealed class BinlogProgress : SourceProgress
 {
     private readonly ServerInfo _server;
 
-    public BinlogProgress(IReadOnlyDictionary<string, string> stored, ServerInfo server)
+    public BinlogProgress(StateView stored, ServerInfo server)
         : base(stored)
     {
         _server = server;
-        if (BinlogPosition.Read(stored) is not { } position) return;
+        if (stored[BinlogPosition.Entry] is not { } position) return;
         (Gtids, Partial) = (GtidSet.Parse(position.Gtids, position.IsMariaDb), position.Partial);
         if (position.Server == server.Id) (Reached, Mark) = (position.Reached, position.Mark);
     }
@@ -46,9 +43,7 @@ internal sealed class BinlogProgress : SourceProgress
 
     public BinlogPosition? Position => Gtids is null ? null : new($"{Gtids}", Gtids is MariaDbGtidSet, _server.Id, Reached, Mark, Partial);
 
-    public bool HasMoved => PositionText != this[BinlogPosition.Name];
-
-    private string? PositionText => Position is { } position ? JsonSerializer.Serialize(position, JsonText.Options) : null;
+    public bool HasMoved => Differs(BinlogPosition.Entry, Position);
 
     /// <summary>Records that every transaction before a place is complete. A new connection starts before the last such place.</summary>
     public void AdvanceTo(BinlogPlace place)
@@ -58,7 +53,7 @@ internal sealed class BinlogProgress : SourceProgress
 
     public override SourceBatch TakeBatch()
     {
-        this[BinlogPosition.Name] = PositionText;
+        this[BinlogPosition.Entry] = Position;
         return base.TakeBatch();
     }
 }

@@ -7,9 +7,10 @@ namespace ActorBroker.Connect.MySql;
 /// catalog is ahead of the connector, so the offsets keep the declarations at its position.</summary>
 internal sealed class DeclaredColumns(MySqlCapture capture)
 {
-    /// <summary>With a table, names the offset that has the declarations by column number, and the table's character set.</summary>
-    private const string Prefix = "declared ";
     private const int CharsetKey = 0;
+
+    /// <summary>By table, the declarations by column number, and the table's character set.</summary>
+    private static readonly StateFamily<Dictionary<int, string>?> Declared = new("declared ", StateJson.Of<Dictionary<int, string>>());
     private readonly BinlogProgress _progress = capture.Progress;
     private readonly Dictionary<TableName, (CatalogTable Table, BinlogPlace ReadBefore)> _offered = [];
 
@@ -45,8 +46,7 @@ internal sealed class DeclaredColumns(MySqlCapture capture)
     /// <returns>Its edits that may change values or keys.</returns>
     public List<ColumnEdit> Apply(TableEdit edit, TableDefinition before, TableDefinition after, bool isStrict)
     {
-        var stored = edit.Effects.HasFlag(TableEffects.Rewritten) || edit.ChangesCharset ? null : _progress[NameOf(before)];
-        var declared = stored is null ? null : JsonSerializer.Deserialize<Dictionary<int, string>>(stored);
+        var declared = edit.Effects.HasFlag(TableEffects.Rewritten) || edit.ChangesCharset ? null : _progress[EntryOf(before)];
         var changing = edit.Columns.FindAll(column => !KeepsValues(column));
         foreach (var column in edit.Columns.Where(column => column.Type is not null || column.To is null))
         {
@@ -75,8 +75,7 @@ internal sealed class DeclaredColumns(MySqlCapture capture)
         }
     }
 
-    private static string NameOf(TableDefinition table) => $"{Prefix}{table.Database}.{table.Table}";
+    private static StateEntry<Dictionary<int, string>?> EntryOf(TableDefinition table) => Declared[$"{table.Database}.{table.Table}"];
 
-    private void Store(TableDefinition table, Dictionary<int, string>? declared) =>
-        _progress[NameOf(table)] = declared is null ? null : JsonSerializer.Serialize(declared, JsonText.Options);
+    private void Store(TableDefinition table, Dictionary<int, string>? declared) => _progress[EntryOf(table)] = declared;
 }

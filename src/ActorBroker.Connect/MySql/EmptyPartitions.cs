@@ -9,10 +9,10 @@ namespace ActorBroker.Connect.MySql;
 /// <remarks>A query finds them, and a row in the binlog takes out those whose bounds it may be within.</remarks>
 internal sealed class EmptyPartitions(MySqlCapture capture)
 {
-    private const string Prefix = "empty-partitions ";
+    private static readonly StateFamily<Empties?> Stored = new("empty-partitions ", StateFormat.Optional(Empties.Parse, each => $"{each}"));
     private readonly BinlogProgress _progress = capture.Progress;
-    private readonly Dictionary<string, Empties> _known = capture.Progress.NamesAfter(Prefix)
-        .ToDictionary(name => name, name => Empties.Parse(capture.Progress[Prefix + name]!));
+    private readonly Dictionary<string, Empties> _known =
+        capture.Progress.EntriesOf(Stored).ToDictionary(each => each.Key, each => each.Value!);
 
     /// <summary>Results of queries, which hold once the connector has reached the place without a statement about their table.</summary>
     private readonly Dictionary<string, (Empties Empties, BinlogPlace ReadBefore)> _observed = [];
@@ -92,7 +92,7 @@ internal sealed class EmptyPartitions(MySqlCapture capture)
     {
         if (empties is { Bounds.Count: > 0 }) _known[table] = empties;
         else _known.Remove(table);
-        _progress[Prefix + table] = _known.GetValueOrDefault(table)?.ToString();
+        _progress[Stored[table]] = _known.GetValueOrDefault(table);
     }
 
     private sealed class Empties(string sql)

@@ -7,8 +7,8 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Turns the events of one connection into records and offsets.</summary>
 internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, TransactionReader reader)
 {
-    /// <summary>The prefix of the offsets that list the tables that a prepared XA transaction has changed.</summary>
-    private const string XaOffset = "xa ";
+    /// <summary>By its ID, the database and name of each table that a prepared XA transaction has changed.</summary>
+    private static readonly StateFamily<string[][]?> XaTables = new("xa ", StateJson.Of<string[][]>());
 
     /// <summary>An entry among the counts of an incomplete transaction. Those of version 1.3.0 lack it, and include undone rows.</summary>
     private const string CommittedOnly = "committed only";
@@ -169,10 +169,10 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     private async Task EndXaAsync(bool isCommit, long end, CancellationToken ct)
     {
         var xid = reader.Scan.Xid!;
-        var tables = _progress[XaOffset + xid] is { } known
-            ? Array.ConvertAll(JsonSerializer.Deserialize<string[][]>(known)!, name => (TableName?)new(name[0], name[1]))
+        var tables = _progress[XaTables[xid]] is { } known
+            ? Array.ConvertAll(known, name => (TableName?)new(name[0], name[1]))
             : [null];
-        _progress[XaOffset + xid] = null;
+        _progress[XaTables[xid]] = null;
         if (isCommit && Array.Exists(tables, table => table is not { } name || capture.Settings.IsSelected(name)))
         {
             capture.Window?.BeginXaCommit();
@@ -186,8 +186,8 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
     }
 
     /// <summary>A statement can change any table, as can a transaction without this offset.</summary>
-    private void Prepare() => _progress[XaOffset + reader.Scan.Xid] =
-        _hasStatements ? null : JsonSerializer.Serialize(_counts.Keys.Select(name => (string[])[name.Database, name.Table]));
+    private void Prepare() => _progress[XaTables[reader.Scan.Xid!]] =
+        _hasStatements ? null : [.. _counts.Keys.Select(name => (string[])[name.Database, name.Table])];
 
     private void Rows(in BinlogEvent source)
     {

@@ -8,43 +8,46 @@ namespace ActorBroker.Connect.MySql;
 /// that alarm becomes a stored loss.</remarks>
 internal sealed class HiddenChanges(MySqlCapture capture)
 {
-    private const string Prefix = "hidden ", CascadeAlarm = $"{Prefix}cascade ", FilterAlarm = $"{Prefix}binlog filters";
     private const int ListedMax = 5;
+    private static readonly StateFamily<string?> Alarms = new("hidden ", StateFormat.Text), CascadeAlarms = Alarms.Within("cascade ");
+    private static readonly StateEntry<string?> FilterAlarm = Alarms["binlog filters"];
     private readonly BinlogProgress _progress = capture.Progress;
     private HashSet<string> _cascading = [];
 
-    public static IEnumerable<string> AlarmsIn(IReadOnlyDictionary<string, string> offsets) => offsets.Keys
-        .Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal).Take(ListedMax)
-        .Select(name => offsets[name]);
+    public static IEnumerable<string?> AlarmsIn(StateView state) => state.EntriesOf(Alarms).Take(ListedMax).Select(each => each.Value);
 
-    public bool CanAffect(SourceTable table) => _cascading.Contains($"{table}") || _progress[FilterAlarm] is not null;
+    /// <summary>Release 1.3.0 stored these alarms as losses.</summary>
+    public static void Migrate(StateEditor state, StateView old)
+    {
+        foreach (var (loss, text) in old.EntriesOf(KnownLosses.All).Where(each => each.Key.Cause is "cascade" or "binlog"))
+        {
+            (state[Alarms[$"{loss}"]], state[KnownLosses.All[loss]]) = (text, null);
+        }
+    }
 
-    public bool HasCascadeAlarm(SourceTable table) => _progress[CascadeAlarm + table] is not null;
+    public bool CanAffect(SourceTable table) => _cascading.Contains($"{table}") || _progress.Has(FilterAlarm);
+
+    public bool HasCascadeAlarm(SourceTable table) => _progress.Has(CascadeAlarms[table]);
 
     /// <param name="cascading">The tables that have a foreign key with an action now.</param>
     public void Update(BinlogFilters filters, List<SourceTable> cascading)
     {
-        // Version 1.3.0 stored these alarms under the names that losses have now.
-        foreach (var name in _progress.NamesAfter(KnownLosses.Prefix).Where(name => name.Split(' ')[0] is "cascade" or "binlog"))
+        if (filters.Problem is null && _progress.Has(FilterAlarm))
         {
-            (_progress[Prefix + name], _progress[KnownLosses.Prefix + name]) = (_progress[KnownLosses.Prefix + name], null);
-        }
-
-        if (filters.Problem is null && _progress[FilterAlarm] is not null)
-        {
-            capture.Alarms.RaiseForAll(capture.Copied, "filter", "the server filtered its binlog for a while");
+            capture.Alarms.RaiseForAll(capture.Copied, LossCause.Filter, "the server filtered its binlog for a while");
         }
 
         _progress[FilterAlarm] = filters.Problem;
         _cascading = [.. cascading.Where(HidesCascades).Select(table => $"{table}")];
         var accepts = capture.Settings.AcceptsCascades;
-        var ended = _progress.NamesAfter(CascadeAlarm).Except(_cascading).Where(_ => !accepts);
+        var ended = _progress.KeysOf(CascadeAlarms).Except(_cascading).Where(_ => !accepts);
         foreach (var table in ended.SelectMany(name => capture.Copied.Where(table => $"{table}" == name)))
         {
-            capture.Alarms.Raise(table, "cascaded", "it had a foreign key with CASCADE or SET NULL, whose changes the server did not log");
+            capture.Alarms.Raise(
+                table, LossCause.Cascaded, "it had a foreign key with CASCADE or SET NULL, whose changes the server did not log");
         }
 
-        _progress.Retain(CascadeAlarm, accepts ? [] : _cascading);
+        _progress.Retain(CascadeAlarms, accepts ? [] : _cascading);
         cascading.ForEach(AddCascade);
     }
 
@@ -52,7 +55,7 @@ internal sealed class HiddenChanges(MySqlCapture capture)
     public void AddCascade(SourceTable table)
     {
         if (capture.Settings.AcceptsCascades || !HidesCascades(table)) return;
-        _progress[CascadeAlarm + table] = $"{table} has a foreign key with CASCADE or SET NULL, whose changes the server does not log: "
+        _progress[CascadeAlarms[table]] = $"{table} has a foreign key with CASCADE or SET NULL, whose changes the server does not log: "
             + $"{capture.Alarms.Command(table)} corrects the sinks, and the setting cascades=ignore accepts that";
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
+using ActorBroker.Connect.Running;
 using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.MySql;
@@ -41,7 +42,7 @@ internal sealed class MySqlDialect(bool isMariaDb) : SourceDialect
 /// <summary>The state that the components of one run of the source share.</summary>
 internal sealed record MySqlCapture : ChangeCapture
 {
-    private const string TableCountOffset = "tables defined";
+    private static readonly StateEntry<long?> TableCount = new("tables defined", StateFormat.Number);
     private readonly Dictionary<TableName, TableDefinition> _definitions;
 
     public MySqlCapture(
@@ -50,7 +51,7 @@ internal sealed record MySqlCapture : ChangeCapture
     {
         (Settings, Database, Server, Progress, settings.IgnoresCase) = (settings, database, server, progress, server.IgnoresCase);
         (Binlog, Charsets) = (new(context.Name, database, server), new(database));
-        _definitions = progress.NamesAfter(TableDefinition.Prefix).Select(name => Parse(progress[TableDefinition.Prefix + name])!)
+        _definitions = progress.KeysOf(TableDefinition.All).Select(name => progress[TableDefinition.All[name]]!)
             .ToDictionary(each => settings.Fold(new(each.Database, each.Table)));
         settings.Established = [.. _definitions.Keys];
     }
@@ -106,9 +107,6 @@ internal sealed record MySqlCapture : ChangeCapture
 
     protected override bool HasPartitions => true;
 
-    public static TableDefinition? Parse(string? offset) =>
-        offset is null ? null : JsonSerializer.Deserialize<TableDefinition>(offset, JsonText.Options);
-
     public MySqlDatabase NewSession(bool givesWay = false) =>
         new(Settings.Address) { ServerId = Server.Variables["server_id"], GivesWay = givesWay };
 
@@ -119,7 +117,7 @@ internal sealed record MySqlCapture : ChangeCapture
     public TableDefinition Store(TableDefinition table)
     {
         var name = new TableName(table.Database, table.Table);
-        Progress[TableDefinition.Prefix + name] = JsonSerializer.Serialize(table, JsonText.Options);
+        Progress[TableDefinition.All[name]] = table;
         return _definitions[Settings.Fold(name)] = table;
     }
 
@@ -137,8 +135,8 @@ internal sealed record MySqlCapture : ChangeCapture
     {
         while (true)
         {
-            Progress[TableCountOffset] = $"{MySqlDatabase.NumberOf(Progress[TableCountOffset] ?? "0") + 1}";
-            var id = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{Context.OffsetsId} {Progress[TableCountOffset]}"));
+            Progress[TableCount] = (Progress[TableCount] ?? 0) + 1;
+            var id = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{Context.OffsetsId} {Progress[TableCount]}"));
             if (id != 0 && _definitions.Values.All(other => other.Id != id)) return new(name.Database, name.Table, id, [], []);
         }
     }
@@ -149,7 +147,7 @@ internal sealed record MySqlCapture : ChangeCapture
     {
         if (!_definitions.Remove(Settings.Fold(name), out var definition)) return;
         var table = definition.ToSource(Settings);
-        (Progress[TableDefinition.Prefix + table], Progress[PublishedColumns.Prefix + table]) = (null, null);
+        (Progress[TableDefinition.All[table]], Progress[PublishedColumns.All[table]]) = (null, null);
         Progress[table] = new(Shape: Progress[table].Shape);
         Declarations.Remove(definition);
         Empties.Remove(table);
@@ -157,7 +155,7 @@ internal sealed record MySqlCapture : ChangeCapture
 
     /// <summary>Reports that the binlog lacks changes, which may include alterations of tables.</summary>
     /// <param name="isAffected">Null for all tables.</param>
-    public void RaiseGap(string cause, string because, Func<TableName, bool>? isAffected = null)
+    public void RaiseGap(LossCause cause, string because, Func<TableName, bool>? isAffected = null)
     {
         Alarms.RaiseForAll(Copied.Where(table => isAffected?.Invoke(TableName.Of(table)) != false), cause, because);
         Stamps.Miss(because, isAffected);

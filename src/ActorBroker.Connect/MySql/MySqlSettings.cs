@@ -5,7 +5,7 @@ using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
 
-internal readonly record struct TableName(string Database, string Table)
+internal readonly record struct TableName(string Database, string Table) : IStateKey
 {
     public string Sql => $"{MySqlDatabase.Quote(Database)}.{MySqlDatabase.Quote(Table)}";
 

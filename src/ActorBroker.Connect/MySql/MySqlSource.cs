@@ -11,7 +11,7 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Captures the rows of MariaDB or MySQL tables, and then their changes, from the row binlog.</summary>
 /// <remarks>A snapshot is always written at its place in the order of changes, so a row never reverts to an older state. The connector
 /// writes nothing to the server.</remarks>
-internal sealed class MySqlSource : SourceConnector, IVerifiable
+internal sealed class MySqlSource : DatabaseSource, IVerifiable
 {
     private readonly ConnectorContext _context;
     private readonly MySqlSettings _settings;
@@ -26,10 +26,7 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
 
     internal override SchemaEncoding? Schemas { get; }
 
-    internal override bool DeletesMovedRows => true;
-
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var capture = await OpenAsync(positions, ct);
         using var records = capture.Records;
@@ -57,9 +54,9 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
         await foreach (var due in new BinlogStream(capture, plan, snapshots).ReadAsync(ct)) yield return due.TakeBatch();
     }
 
-    public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    protected override async Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
-        if (BinlogPosition.Read(positions) is not { } position) return await MeasureFirstStartAsync(ct);
+        if (positions[BinlogPosition.Entry] is not { } position) return await MeasureFirstStartAsync(ct);
         var server = await ServerInfo.ReadAsync(_database, ct);
         await server.ThrowIfUnloggedAsync(_database, _settings, ct);
         var alarm = await new BinlogHistory(_context.Name, _database, server).ProblemAsync(position, ct)
@@ -74,13 +71,13 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
-        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(BinlogPosition.Name), ct);
+        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(BinlogPosition.Entry), ct);
         var capture = await OpenAsync(offsets, ct);
         using var records = capture.Records;
         await foreach (var result in new MySqlVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
     }
 
-    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
+    internal override void Migrate(StateEditor state, StateView old) => HiddenChanges.Migrate(state, old);
 
     protected override ValueTask CloseAsync() => _database.DisposeAsync();
 
@@ -99,7 +96,7 @@ internal sealed class MySqlSource : SourceConnector, IVerifiable
         }
     }
 
-    private async Task<MySqlCapture> OpenAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    private async Task<MySqlCapture> OpenAsync(StateView offsets, CancellationToken ct)
     {
         // This connection is idle during a snapshot, however long that takes.
         await _database.QueryAsync("SET wait_timeout = 2000000", ct);

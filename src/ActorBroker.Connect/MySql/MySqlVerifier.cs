@@ -20,34 +20,34 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
         return plan.Tables;
     }
 
-    protected override async Task<(SourceTable, Func<IReadOnlyDictionary<string, string>, Task<bool>>)> AwaitStableAsync(
+    protected override async Task<(SourceTable, Func<StateView, Task<bool>>)> AwaitStableAsync(
         SourceTable table, CancellationToken ct)
     {
-        var (name, offset) = (TableName.Of(table), TableDefinition.Prefix + table);
+        var (name, offset) = (TableName.Of(table), TableDefinition.All[table]);
         while (true)
         {
             var before = await CatchUpAsync(_ => true, ct);
             var found = await CatalogTable.ReadAsync(_capture.Database, name, ct);
             if (found.Columns is []) throw new ConnectorException($"{table} was dropped or renamed during the comparison");
             var partitions = await _capture.Records.PartitionsAsync(table, ct);
-            if (MySqlCapture.Parse(before.GetValueOrDefault(offset)) is { } known && PositionOf(table, before) is { IsDone: true } at
+            if (before[offset] is { } known && PositionOf(table, before) is { IsDone: true } at
                 && (!_capture.RepeatsSnapshots(table) || !table.HasKey || at.Layout?.TopicPartitions == partitions))
             {
                 var definition = found.Redefine(known, out _);
                 _stable[name] = (found, definition);
                 return (definition.ToSource(_capture.Settings), after => Task.FromResult(
-                    MySqlCapture.Parse(after.GetValueOrDefault(offset)) is { } now && (now.Id, now.Edits) == (known.Id, known.Edits)));
+                    after[offset] is { } now && (now.Id, now.Edits) == (known.Id, known.Edits)));
             }
 
             var since = _capture.Clock.GetTimestamp();
             await Context.AwaitOffsetsAsync(Context.Connector, $"take a snapshot of {table}", each =>
-                each.GetValueOrDefault(SnapshotPosition.Prefix + table) != before.GetValueOrDefault(SnapshotPosition.Prefix + table)
+                !each.AgreesWith(before, SnapshotPosition.All[table])
                 || _capture.Clock.GetElapsedTime(since) > TimeSpan.FromMinutes(1), ct);
         }
     }
 
     protected override async Task AwaitCommitsAsync(SourceTable table, CancellationToken ct) =>
-        await _capture.Binlog.AwaitVisibleAsync(BinlogPosition.Read(await CatchUpAsync(_ => true, ct))!, _capture.Clock, ct);
+        await _capture.Binlog.AwaitVisibleAsync((await CatchUpAsync(_ => true, ct))[BinlogPosition.Entry]!, _capture.Clock, ct);
 
     protected override async Task<bool> TryReadDatabaseAsync(SourceTable table, VerifiedRows rows, CancellationToken ct)
     {
@@ -77,12 +77,12 @@ internal sealed class MySqlVerifier(MySqlCapture capture, VerifyContext context,
         }
     }
 
-    protected override async Task<ImmutableDictionary<string, string>> CatchUpAsync(
-        Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct)
+    protected override async Task<StoredState> CatchUpAsync(
+        Func<StoredState, bool> isReady, CancellationToken ct)
     {
         var end = await _capture.Server.EndAsync(_capture.Database, ct);
-        return await Context.AwaitOffsetsAsync(Context.Connector, "catch up", offsets =>
-            BinlogPosition.Read(offsets) is { } at && at.Server == _capture.Server.Id && !at.Reached.IsBefore(end) && isReady(offsets), ct);
+        return await Context.AwaitOffsetsAsync(Context.Connector, "catch up", state =>
+            state[BinlogPosition.Entry] is { } at && at.Server == _capture.Server.Id && !at.Reached.IsBefore(end) && isReady(state), ct);
     }
 
     private async IAsyncEnumerable<DatabaseRow> RowsAsync(

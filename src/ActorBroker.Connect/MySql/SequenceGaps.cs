@@ -1,4 +1,5 @@
 using ActorBroker.Connect.MySql.Binlog;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.MySql;
 
@@ -7,14 +8,17 @@ namespace ActorBroker.Connect.MySql;
 /// restart turns logging off or on, so a jump counts only if the domain's previous transaction is from before the server's start.</remarks>
 internal sealed class SequenceGaps(MySqlCapture capture)
 {
-    /// <summary>Names the server's ID and start time.</summary>
-    private const string StartOffset = "server start";
+    private const string AllDomains = "*";
 
-    /// <summary>Names the domains that have had a transaction since that start, or <c>*</c> if the connector is younger.</summary>
-    private const string UnbrokenOffset = "unbroken domains";
+    /// <summary>The server's ID and start time.</summary>
+    private static readonly StateEntry<string?> Start = new("server start", StateFormat.Text);
 
-    /// <summary>Names the GTIDs that the binlog may lack, because the first snapshot or a stored loss covers them.</summary>
-    private const string CoveredOffset = "covered gaps";
+    /// <summary>The domains that have had a transaction since that start, or all if the connector is younger.</summary>
+    private static readonly StateEntry<string[]> Unbroken = new("unbroken domains", StateFormat.ListOf(','));
+
+    /// <summary>The GTIDs that the binlog may lack, because the first snapshot or a stored loss covers them.</summary>
+    private static readonly StateEntry<MariaDbGtidSet?> Covered =
+        new("covered gaps", StateFormat.Optional(text => new MariaDbGtidSet(text), gtids => $"{gtids}"));
     private readonly BinlogProgress _progress = capture.Progress;
 
     /// <summary>Null if no jump counts.</summary>
@@ -31,21 +35,21 @@ internal sealed class SequenceGaps(MySqlCapture capture)
             """, ct))[0];
         var (start, applied, logged) = ($"{capture.Server.Id} {row[0]}", capture.Server.Applied, new MariaDbGtidSet(row[1]!));
         _startedAt = MySqlDatabase.NumberOf(row[0]);
-        if (_progress[StartOffset] is null)
+        if (_progress[Start] is null)
         {
-            (_progress[UnbrokenOffset], _progress[CoveredOffset]) = ("*", applied.Last.Count == 0 ? null : $"{applied}");
+            (_progress[Unbroken], _progress[Covered]) = ([AllDomains], applied.Last.Count == 0 ? null : applied);
         }
-        else if (_progress[StartOffset] != start)
+        else if (_progress[Start] != start)
         {
             // Filters make the numbers jump across any restart, so there a jump counts only if logging may have been off.
             var counts = !capture.Server.FiltersReplication || capture.Restarts.HasUncheckedRun;
-            if (counts) _progress[UnbrokenOffset] = null;
-            else if (_progress[UnbrokenOffset] is not null) _progress[UnbrokenOffset] = "*";
+            if (counts) _progress[Unbroken] = [];
+            else if (_progress.Has(Unbroken)) _progress[Unbroken] = [AllDomains];
             foreach (var gtid in applied.Last.Where(gtid => counts && !logged.Contains(gtid))) Require(gtid);
         }
 
-        _progress[StartOffset] = start;
-        _unbroken = _progress[UnbrokenOffset] == "*" ? null : [.. _progress[UnbrokenOffset]?.Split(',') ?? []];
+        _progress[Start] = start;
+        _unbroken = _progress[Unbroken] is [AllDomains] ? null : [.. _progress[Unbroken]];
     }
 
     /// <summary>A server that does not log what it applies can replicate for a while between two checks.</summary>
@@ -60,15 +64,16 @@ internal sealed class SequenceGaps(MySqlCapture capture)
     {
         if (_unbroken?.GetAlternateLookup<ReadOnlySpan<char>>().Contains(next.Domain) != false) return;
         if (next.Number > 1) Require(next with { Number = next.Number - 1 });
-        if (_isFileSinceStart && _unbroken.Add($"{next.Domain}")) _progress[UnbrokenOffset] = string.Join(',', _unbroken);
+        if (_isFileSinceStart && _unbroken.Add($"{next.Domain}")) _progress[Unbroken] = [.. _unbroken];
     }
 
     private void Require(Gtid gtid)
     {
-        var covered = new MariaDbGtidSet(_progress[CoveredOffset] ?? "");
+        var covered = _progress[Covered] ?? new("");
         if (_progress.Gtids!.Contains(gtid) || covered.Contains(gtid)) return;
         covered.Add(gtid);
-        _progress[CoveredOffset] = $"{covered}";
-        capture.RaiseGap("gap", $"the binlog lacks the transactions up to {gtid}, as when a replica has run without log_slave_updates");
+        _progress[Covered] = covered;
+        capture.RaiseGap(
+            LossCause.Gap, $"the binlog lacks the transactions up to {gtid}, as when a replica has run without log_slave_updates");
     }
 }

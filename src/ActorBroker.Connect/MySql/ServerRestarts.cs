@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Connect.MySql.Binlog;
+using ActorBroker.Connect.Running;
 using MySqlConnector;
 using static ActorBroker.Connect.MySql.MySqlDatabase;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Connect.MySql;
 /// GTIDs.</remarks>
 internal sealed class ServerRestarts(MySqlCapture capture)
 {
-    private const string Offset = "last check";
+    private static readonly StateEntry<LastCheck?> Stored = new("last check", StateJson.Of<LastCheck>());
 
     /// <summary>Upgrades and crash loops start a server several times, faster than a connector retries.</summary>
     private const int UnseenSecondsMax = 60;
@@ -26,7 +27,7 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         const string Now = "SELECT UNIX_TIMESTAMP()";
         var (early, uptime, late) = (await ReadAsync(Now), await ReadAsync("SHOW GLOBAL STATUS LIKE 'Uptime'"), await ReadAsync(Now));
         _last = new(capture.Server.Id, early - uptime, late - uptime, capture.Server.LogsApplied);
-        var before = _progress[Offset] is { } text ? JsonSerializer.Deserialize<LastCheck>(text, JsonText.Options) : null;
+        var before = _progress[Stored];
         if (before?.Server == _last.Server && before.StartMax >= _last.StartMin && _last.StartMax >= before.StartMin) return;
 
         // Each server has its own CREATE_TIME, which an upgrade renews, and in MariaDB even a change of the files' owner.
@@ -43,7 +44,7 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         if (_last is null || file == _last.File) return;
         await using var binlog = capture.NewConnection();
         _last = _last with { File = file, CreatedAt = (await binlog.ReadAtAsync(new(file, 4), ct)).Seconds };
-        _progress[Offset] = JsonSerializer.Serialize(_last, JsonText.Options);
+        _progress[Stored] = _last;
     }
 
     private static string TimeOf(long seconds) => $"{DateTimeOffset.FromUnixTimeSeconds(seconds):u}";
@@ -59,11 +60,11 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         // A server purges expired files when it starts, and then the file of that start follows the known one.
         if (isPurged && !(oldest.IsInFileAfter(known) && runs is [{ IsWhole: true }, ..]))
         {
-            Raise("restore", $"the server was restarted, and has purged the files from {known.File} on that would show a restore");
+            Raise(LossCause.Restore, $"the server was restarted, and has purged the files from {known.File} on that would show a restore");
         }
         else if (!isPurged && known.File == before.File && runs is [var first, ..] && first.CreatedAt != before.CreatedAt)
         {
-            Raise("restore", $"the server has created another {known.File}, as it does after a restore");
+            Raise(LossCause.Restore, $"the server has created another {known.File}, as it does after a restore");
         }
 
         HasUncheckedRun = !before.LogsApplied;
@@ -82,7 +83,7 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         if (end - run.CreatedAt <= UnseenSecondsMax) return;
         var names = capture.Server.IgnoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
         capture.RaiseGap(
-            "unseen",
+            LossCause.Unseen,
             $"the server ran from {TimeOf(run.CreatedAt)} to {TimeOf(end)} without the connector, and logged no change of that database "
             + "(either there was none, or a binlog filter left it out)",
             table => !run.Databases.Contains(table.Database, names));
@@ -98,7 +99,8 @@ internal sealed class ServerRestarts(MySqlCapture capture)
                 WHERE UNIX_TIMESTAMP(last_update) > ? AND UNIX_TIMESTAMP(last_update) < ?
                 """, ct, stop, start);
             if (!written.Select(row => row[0]).Intersect(capture.Defined.Select(name => name.Database)).Any()) return;
-            Raise("unlogged", $"the server ran without log_bin between {TimeOf(stop)} and {TimeOf(start)}, as InnoDB's statistics show");
+            Raise(LossCause.Unlogged,
+                $"the server ran without log_bin between {TimeOf(stop)} and {TimeOf(start)}, as InnoDB's statistics show");
         }
         catch (MySqlException denied) when (denied.ErrorCode is MySqlErrorCode.TableAccessDenied or MySqlErrorCode.ColumnAccessDenied
             or MySqlErrorCode.DatabaseAccessDenied or MySqlErrorCode.NoSuchTable)
@@ -107,7 +109,7 @@ internal sealed class ServerRestarts(MySqlCapture capture)
         }
     }
 
-    private void Raise(string cause, string because) => capture.RaiseGap(cause, because);
+    private void Raise(LossCause cause, string because) => capture.RaiseGap(cause, because);
 
     /// <param name="StartMin">With <paramref name="StartMax"/>, encloses the Unix time of the server's start.</param>
     /// <param name="CreatedAt">Tells <paramref name="File"/> from a later one of its name.</param>

@@ -70,10 +70,10 @@ internal sealed class SnapshotTargets(MySqlCapture capture, TablePlan plan)
             if (known is not null) return new SnapshotTarget(found, definition, table, origin);
 
             // After a reset, a table that was found by its topic is stored under its escaped name.
-            var (shape, escaped) = (_progress[table].Shape, SnapshotPosition.Prefix + RouteTemplate.Escape($"{table}"));
-            if (!skipsRows && (_settings.TruncatesFirst || shape.Length > 0 || _progress[escaped] is not null)) replaced.Add(table);
+            var (shape, escaped) = (_progress[table].Shape, SnapshotPosition.All[RouteTemplate.Escape($"{table}")]);
+            if (!skipsRows && (_settings.TruncatesFirst || shape.Length > 0 || _progress.Has(escaped))) replaced.Add(table);
             if (table.IsOutbox && shape.Length > 0) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
-            _progress[escaped] = null;
+            _progress.Remove(escaped);
             _progress[table] = new(IsDone: skipsRows, Id: table.Id);
             return new SnapshotTarget(found, definition, table, origin);
         });

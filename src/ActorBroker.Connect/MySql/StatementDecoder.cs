@@ -6,8 +6,6 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Applies a statement of the binlog to the definitions and snapshots of the captured tables.</summary>
 internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
 {
-    /// <summary>The causes of losses. A write to another table is often harmless, so its text must not hide that of a sure loss.</summary>
-    public const string Unreadable = "unreadable", OtherTable = "statement";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
     private readonly SwappedTables _swaps = new(capture);
@@ -15,13 +13,13 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
     /// <summary>Reports a change that the binlog does not spell out.</summary>
     /// <param name="table">Null if any table may have changed.</param>
     /// <exception cref="ConnectorException">The settings say to stop.</exception>
-    public void Miss(TableName? table, string why, string cause = Unreadable)
+    public void Miss(TableName? table, string why, LossCause cause = LossCause.Unreadable)
     {
         capture.Window?.Spoil(table);
         foreach (var name in table is { } one ? [one] : capture.Defined)
         {
             // A session that logs statements can send thousands a second.
-            if (_settings.UnreadableChanges == "alarm" && _progress[KnownLosses.NameOf(cause, $"{name}")] is not null) continue;
+            if (_settings.UnreadableChanges == "alarm" && capture.Alarms.Has(name, cause)) continue;
             if (capture.DefinitionOf(name)?.ToSource(_settings) is not { } copied) continue;
             capture.Empties.Remove(copied);
             if (_settings.UnreadableChanges == "snapshot" || _progress[copied] is { IsStale: true, IsDone: false })
@@ -107,7 +105,7 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
         else if (!MySqlSettings.IsSystem(target) && !_settings.IsExcluded(target))
         {
             var other = IsCaptured(target.Database) ? target : target with { Table = "*" };
-            Miss(null, $"{why} (if writing {other} changes no captured table, add {other} to exclude-tables)", OtherTable);
+            Miss(null, $"{why} (if writing {other} changes no captured table, add {other} to exclude-tables)", LossCause.Statement);
         }
 
         bool IsCaptured(string database) => capture.Defined.Concat(plan.Tables.Select(TableName.Of))

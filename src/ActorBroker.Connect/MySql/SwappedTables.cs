@@ -6,8 +6,8 @@ namespace ActorBroker.Connect.MySql;
 /// disappear without being losses.</summary>
 internal sealed class SwappedTables(MySqlCapture capture)
 {
-    /// <summary>With a table, names the offset that has its new name, until another table takes the earlier one.</summary>
-    private const string Prefix = "renamed ";
+    /// <summary>By table, its new name, until another table takes the earlier one.</summary>
+    private static readonly StateFamily<string?> Renamed = new("renamed ", StateFormat.Text);
     private readonly BinlogProgress _progress = capture.Progress;
     private readonly SourceAlarms _alarms = capture.Alarms;
 
@@ -25,28 +25,28 @@ internal sealed class SwappedTables(MySqlCapture capture)
             if (lasting.Contains(to) && !staysScratch)
             {
                 Mark(from);
-                if (_progress[Prefix + to] is { } displaced) Mark(displaced);
+                if (_progress[Renamed[to]] is { } displaced) Mark(displaced);
             }
             else if (IsPublished(from) && !staysScratch)
             {
-                _progress[Prefix + from] = to;
+                _progress[Renamed[from]] = to;
             }
 
             TakeName(to, staysScratch);
         }
     }
 
-    private bool IsPublished(string table) => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + table]).Shape.Length > 0;
+    private bool IsPublished(string table) => _progress[SnapshotPosition.All[table]].Shape.Length > 0;
 
     private void TakeName(string table, bool isScratch)
     {
         _alarms.SetScratch(table, isScratch);
-        _progress[Prefix + table] = null;
+        _progress[Renamed[table]] = null;
     }
 
     private void Mark(string table)
     {
         if (TableName.AllOf(table).Any(capture.Settings.IsSelected)) _alarms.SetScratch(table, true);
-        _progress[Prefix + table] = null;
+        _progress[Renamed[table]] = null;
     }
 }

@@ -19,7 +19,8 @@ internal sealed record TableDefinition(
     string Database, string Table, uint Id, RowColumn[] Columns, NumberedName[] Names, int LastNumber = 0, int Edits = 0,
     bool HasPrimaryKey = false)
 {
-    public const string Prefix = "definition ";
+    /// <summary>By table.</summary>
+    public static readonly StateFamily<TableDefinition?> All = new("definition ", StateJson.Of<TableDefinition>());
 
     public NumberedName? Find(string? name) => Array.Find(Names, each => IsSame(each.Name, name));
 

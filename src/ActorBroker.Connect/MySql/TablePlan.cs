@@ -7,7 +7,6 @@ namespace ActorBroker.Connect.MySql;
 /// <remarks>The catalog can be ahead of the connector, so only a statement in the binlog ends the capture of a selected table.</remarks>
 internal sealed class TablePlan(MySqlCapture capture)
 {
-    private const string RequestOffset = "request ";
     private readonly MySqlSettings _settings = capture.Settings;
     private readonly BinlogProgress _progress = capture.Progress;
 
@@ -74,20 +73,15 @@ internal sealed class TablePlan(MySqlCapture capture)
         var known = Tables.Select(table => RouteTemplate.Escape($"{table}")).ToHashSet();
         var names = await PreviouslyCapturedTables.FindTablesAsync(
             capture.Context, name => !known.Contains(name) && IsSelected(name), includesEmpty: _settings.TruncatesFirst, ct);
-        var position = new SnapshotPosition(Shape: SnapshotPosition.UnknownShape).ToString();
-        foreach (var name in names) _progress[SnapshotPosition.Prefix + name] = position;
+        foreach (var name in names) _progress[SnapshotPosition.All[name]] = new(Shape: SnapshotPosition.UnknownShape);
         capture.Alarms.Retain(Tables, names);
     }
 
-    /// <summary>Starts the snapshots that the settings request. A request stays in the settings, so its token is stored and accepted only
-    /// once. Tokens from before an offset reset are ignored.</summary>
+    /// <summary>Starts the snapshots that the settings request.</summary>
     public void AcceptRequests()
     {
-        _progress.Retain(RequestOffset, _settings.SnapshotRequests.Keys);
-        foreach (var (name, token) in _settings.SnapshotRequests.Where(request => _progress[RequestOffset + request.Key] != request.Value))
+        foreach (var name in capture.TakeSnapshotRequests(isFirstStart: _progress.Gtids is null))
         {
-            _progress[RequestOffset + name] = token;
-            if (_progress.Gtids is null) continue;
             var tables = Array.FindAll(Tables, table => _settings.Matches(name, TableName.Of(table)));
             if (tables.Length == 0 && !_leftOut.Concat(_checked.Busy).Any(table => _settings.Matches(name, table)))
             {
@@ -158,8 +152,8 @@ internal sealed class TablePlan(MySqlCapture capture)
 
     private TableDefinition DefinitionOf(TableName name) => capture.DefinitionOf(name) ?? new(name.Database, name.Table, 0, [], []);
 
-    private IEnumerable<string> PublishedNames() => _progress.NamesAfter(SnapshotPosition.Prefix)
-        .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape.Length > 0);
+    private IEnumerable<string> PublishedNames() => _progress.KeysOf(SnapshotPosition.All)
+        .Where(name => _progress[SnapshotPosition.All[name]].Shape.Length > 0);
 
     private bool IsSelected(string name) => TableName.AllOf(name).Any(_settings.IsSelected);
 
@@ -176,13 +170,11 @@ internal sealed class TablePlan(MySqlCapture capture)
     private void ApplyChangedSettings(SourceTable table)
     {
         capture.Partitions.ApplySetting(table);
-        if ((_settings.UnreadableChanges == "snapshot" && (HasLoss(StatementDecoder.Unreadable) || HasLoss(StatementDecoder.OtherTable)))
-            || (capture.RepeatsSnapshots(table) && _progress[table].IsStale))
+        var hasUnreadable = capture.Alarms.Has(table, LossCause.Unreadable) || capture.Alarms.Has(table, LossCause.Statement);
+        if ((_settings.UnreadableChanges == "snapshot" && hasUnreadable) || (capture.RepeatsSnapshots(table) && _progress[table].IsStale))
         {
             capture.ReadAgain(table);
         }
-
-        bool HasLoss(string cause) => _progress[KnownLosses.NameOf(cause, $"{table}")] is not null;
     }
 
     /// <summary>A key belongs in another partition once its topic has more of them.</summary>

@@ -9,6 +9,9 @@ namespace ActorBroker.Connect.Postgres;
 /// published.</remarks>
 internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
 {
+    private static readonly StateEntry<string?> PublicationVersion = new("publication", StateFormat.Text),
+        PublicationOwner = new("publication owner", StateFormat.Text);
+
     private readonly SourceCheck _check =
         new(capture.Database, capture.Settings, capture.Publication, capture.Admission, capture.KnownTables);
     private readonly SourceSettings _settings = capture.Settings;
@@ -43,7 +46,6 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         {
             capture.History.Begin(table);
             capture.Partitions.ApplySetting(table);
-            AdoptRequestOfEarlierRelease(table);
         }
 
         Publisher.Request(Tables, unpublished);
@@ -65,15 +67,14 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
     /// <summary>The publication may have left changes out for a while, even if its options are right again.</summary>
     public async Task CheckPublicationAsync(CancellationToken ct)
     {
-        const string Name = "publication", OwnerName = "publication owner";
         if (await capture.Publication.VersionAsync(ct) is not var (version, owner)) return;
-        var hasNewOwner = (_progress[OwnerName] ?? owner) != owner;
-        if (_progress[Name] is { } before && before != version && !hasNewOwner)
+        var hasNewOwner = (_progress[PublicationOwner] ?? owner) != owner;
+        if (_progress[PublicationVersion] is { } before && before != version && !hasNewOwner)
         {
-            capture.Alarms.RaiseForAll(Tables, Name, "the publication was altered, which can leave changes out");
+            capture.Alarms.RaiseForAll(Tables, LossCause.Publication, "the publication was altered, which can leave changes out");
         }
 
-        (_progress[Name], _progress[OwnerName]) = (version, owner);
+        (_progress[PublicationVersion], _progress[PublicationOwner]) = (version, owner);
     }
 
     /// <summary>Repeats the startup checks, and schedules the tables again if they have changed. The server reports new columns only with
@@ -112,7 +113,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         var (before, isFirstStart) = (_progress[table], _progress.Next is null);
         var hasGap = before.Shape.Length > 0 && !isFirstStart;
         if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
-        (_progress[PublishedColumns.Prefix + table], _progress[FilledPartitions.Prefix + table]) = (null, null);
+        (_progress[PublishedColumns.All[table]], _progress[FilledPartitions.All[table]]) = (null, null);
         if (!_settings.SnapshotsFirst && (isFirstStart || (before.Id == 0 && !table.IsMatched)))
         {
             _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape);
@@ -134,28 +135,21 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         Array.ForEach(arrived, table => capture.Alarms.SetScratch($"{table}", false));
         foreach (var table in arrived.Where(table => _progress[table].Shape.Length > 0))
         {
-            var staging = _progress.NamesAfter(SnapshotPosition.Prefix)
-                .Where(name => SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Id == table.Id);
+            var staging = _progress.KeysOf(SnapshotPosition.All)
+                .Where(name => _progress[SnapshotPosition.All[name]].Id == table.Id);
             var displaced = arrived.Where(other => other.Id == _progress[table].Id).Select(other => $"{other}");
             foreach (var name in staging.Concat(displaced)) capture.Alarms.SetScratch(name, true);
         }
-    }
-
-    private void AdoptRequestOfEarlierRelease(SourceTable table)
-    {
-        if (_progress[table] is not { Incremental: { } request } at) return;
-        var after = !at.IsDone ? at.After : request.Order == string.Join(' ', table.Key) ? request.After : null;
-        _progress[table] = at.Repeated() with { After = after, Incremental = null };
     }
 
     /// <summary>Finds the tables that have a topic but are no longer captured. After an offset reset, only the topic shows that a table was
     /// dropped while its topic and sinks keep the rows.</summary>
     private async Task FindUncapturedTablesAsync(CancellationToken ct)
     {
-        var known = Tables.Select(InTopicName).Concat(_progress.NamesAfter(SnapshotPosition.Prefix)).ToHashSet();
+        var known = Tables.Select(InTopicName).Concat(_progress.KeysOf(SnapshotPosition.All)).ToHashSet();
         var missing = await PreviouslyCapturedTables.FindTablesAsync(
             capture.Context, name => !known.Contains(name) && IsSelected(name), includesEmpty: _settings.TruncatesFirst, ct);
-        foreach (var name in missing) _progress[SnapshotPosition.Prefix + name] = new SnapshotPosition(Shape: UnknownShape).ToString();
+        foreach (var name in missing) _progress[SnapshotPosition.All[name]] = new(Shape: UnknownShape);
     }
 
     /// <summary>A table that is no longer captured keeps its shape in the offsets, so that a truncate event is written first if it is
@@ -164,9 +158,9 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
     {
         string[] captured = [.. Tables.Select(table => $"{table}")];
         List<string> retired = [];
-        foreach (var name in _progress.NamesAfter(SnapshotPosition.Prefix).Except(captured))
+        foreach (var name in _progress.KeysOf(SnapshotPosition.All).Except(captured))
         {
-            if (SnapshotPosition.Parse(_progress[SnapshotPosition.Prefix + name]).Shape is not [_, ..] shape) continue;
+            if (_progress[SnapshotPosition.All[name]].Shape is not [_, ..] shape) continue;
             if (shape == UnknownShape && Array.Find(Tables, table => InTopicName(table) == name) is { } returned)
             {
                 // The table was found by its topic, so its offset is stored under its escaped name.
@@ -174,30 +168,24 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
                 continue;
             }
 
-            _progress[SnapshotPosition.Prefix + name] = new SnapshotPosition(Shape: shape).ToString();
+            _progress[SnapshotPosition.All[name]] = new(Shape: shape);
             retired.Add(name);
         }
 
-        _progress.Retain(SnapshotPosition.Prefix, captured.Concat(retired));
-        _progress.Retain(PublishedColumns.Prefix, captured);
-        _progress.Retain(PartitionChanges.TruncatedPrefix, captured);
-        _progress.Retain(FilledPartitions.Prefix, captured);
+        _progress.Retain(SnapshotPosition.All, captured.Concat(retired));
+        _progress.Retain(PublishedColumns.All, captured);
+        _progress.Retain(PartitionChanges.Truncated, captured);
+        _progress.Retain(FilledPartitions.All, captured);
         capture.Alarms.Retain(Tables, [.. retired.Where(IsSelected).Except(capture.Admission.LeftOut)]);
     }
 
     private bool IsSelected(string name) =>
         _settings.Tables.Any(each => new TablePattern(each).Matches(name)) && !_settings.Excluded.Any(pattern => pattern.Matches(name));
 
-    /// <summary>Starts the snapshots that the settings request. A request stays in the settings, so its token is stored and accepted only
-    /// once. Tokens from before an offset reset are ignored.</summary>
     private async Task AcceptRequestsAsync(CancellationToken ct)
     {
-        const string Prefix = "request ";
-        _progress.Retain(Prefix, _settings.SnapshotRequests.Keys);
-        foreach (var (name, token) in _settings.SnapshotRequests.Where(request => _progress[Prefix + request.Key] != request.Value))
+        foreach (var name in capture.TakeSnapshotRequests(isFirstStart: _progress.Next is null))
         {
-            _progress[Prefix + name] = token;
-            if (_progress.Next is null) continue;
             var named = await new TableSelection(capture.Database, _settings).FindAsync(name, ct);
 
             // Alarms print names without SQL's quotes.

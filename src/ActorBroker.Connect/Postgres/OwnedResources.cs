@@ -12,18 +12,18 @@ namespace ActorBroker.Connect.Postgres;
 /// plain JSON.</param>
 internal sealed record OwnedResources(string DatabaseId, string Token, bool HasSlot, bool IsOfEarlierRelease)
 {
+    public static readonly StateEntry<OwnedResources?> Entry = SourceResources.Entry.As(StateJson.Of<OwnedResources>());
+
     /// <summary>Identifies the set of offsets that says how far the connector has read the slot. Each offset reset starts a set with a new
     /// ID.</summary>
     public string? Lineage { get; init; }
 
     /// <summary>Reads this record from the offsets without querying the database, so the result may describe a database other than the one
     /// that the settings name now.</summary>
-    public static OwnedResources Stored(ConnectorContext context, IReadOnlyDictionary<string, string> offsets)
+    public static OwnedResources Stored(ConnectorContext context, StateView state)
     {
-        var hasRead = offsets.ContainsKey(ChangePosition.Name);
-        return offsets.GetValueOrDefault(SourceResources.Name) is { } stored
-            ? JsonSerializer.Deserialize<OwnedResources>(stored, JsonText.Options)!
-            : new("", context.OffsetsId, HasSlot: hasRead, IsOfEarlierRelease: hasRead);
+        var hasRead = state.Has(ChangePosition.Entry);
+        return state[Entry] ?? new("", context.OffsetsId, HasSlot: hasRead, IsOfEarlierRelease: hasRead);
     }
 
     /// <summary>Returns this record for the database that the settings name now. It claims no slot if the database has changed or another
@@ -45,7 +45,5 @@ internal sealed record OwnedResources(string DatabaseId, string Token, bool HasS
             ? OwnPublication(database, settings).MarkIfOfEarlierReleaseAsync(ct)
             : Task.CompletedTask;
 
-    public SourceBatch ToBatch() => new() { IsResourcesOnly = true, Positions = { [SourceResources.Name] = ToString() } };
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
+    public SourceBatch ToBatch() => new() { IsResourcesOnly = true, Changes = { [Entry] = this } };
 }

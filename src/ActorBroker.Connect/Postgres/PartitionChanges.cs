@@ -5,9 +5,8 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>Finds the rows that a table has gained or lost with a partition, for which the WAL has no change.</summary>
 internal sealed class PartitionChanges(CaptureContext capture)
 {
-    /// <summary>With a table, names the offset that is set from a TRUNCATE of the whole table until a review finds its files
-    /// unchanged.</summary>
-    public const string TruncatedPrefix = "truncated ";
+    /// <summary>By table, set from a TRUNCATE of the whole table until a review finds its files unchanged.</summary>
+    public static readonly StateFamily<bool> Truncated = new("truncated ", StateFormat.Flag);
 
     /// <summary>A rewrite keeps the order of the rows, or at least does not put the latest first.</summary>
     private const int SampleRows = 10_000;
@@ -22,7 +21,7 @@ internal sealed class PartitionChanges(CaptureContext capture)
     public void OnTruncate(SourceTable table)
     {
         if (!table.IsPartitioned) return;
-        (_progress[TruncatedPrefix + table], _truncatedAt[table.Id]) = ("true", capture.Clock.GetTimestamp());
+        (_progress[Truncated[table]], _truncatedAt[table.Id]) = (true, capture.Clock.GetTimestamp());
     }
 
     /// <summary>Whether a new partition has rows from before it joined the table.</summary>
@@ -56,23 +55,25 @@ internal sealed class PartitionChanges(CaptureContext capture)
         var (now, before) = (edits.Storage, earlier.Storage);
         var filled = Filled.Before(table, now);
         var newBounds = now.Files.Keys.Except(before.Files.Keys).Select(id => now.Partitions[id].Bounds).ToHashSet();
-        var isExchanged = filled.Keys.Except(now.Files.Keys).ToLookup(id => newBounds.Contains(filled[id]));
-        var isReloaded = isExchanged[true].Any() || await HasTruncatedAsync(table, filled, edits, earlier, ct);
-        if (isExchanged[false].Any()) capture.Partitions.OnDropped(table);
+        var gone = filled.Keys.Except(now.Files.Keys).ToList();
+        var exchanged = gone.FindAll(id => newBounds.Contains(filled[id]));
+        var isReloaded = exchanged.Count > 0 || await HasTruncatedAsync(table, filled, edits, earlier, ct);
+        var isDropped = gone.Count > exchanged.Count;
+        if (isDropped) capture.Partitions.OnDropped(table);
         else if (isReloaded) capture.Partitions.OnReloaded(table);
-        if (!now.WasRewritten(before) && now.ReadAt > _truncatedAt.GetValueOrDefault(table.Id)) _progress[TruncatedPrefix + table] = null;
+        if (!now.WasRewritten(before) && now.ReadAt > _truncatedAt.GetValueOrDefault(table.Id)) _progress[Truncated[table]] = false;
     }
 
     /// <summary>Whether a partition with rows has a new file that neither a rewrite nor a streamed TRUNCATE explains.</summary>
     private async Task<bool> HasTruncatedAsync(
         SourceTable table, Dictionary<uint, string> filled, TableEdits now, TableEdits before, CancellationToken ct)
     {
-        var isReplaced = now.Storage.Files.Keys.Intersect(before.Storage.Files.Keys)
-            .ToLookup(id => now.Storage.Files[id] != before.Storage.Files[id]);
-        var areAllReplaced = !isReplaced[false].Any();
-        if (areAllReplaced && _progress[TruncatedPrefix + table] is not null) return false;
+        var remaining = now.Storage.Files.Keys.Intersect(before.Storage.Files.Keys).ToList();
+        var replaced = remaining.FindAll(id => now.Storage.Files[id] != before.Storage.Files[id]);
+        var areAllReplaced = replaced.Count == remaining.Count;
+        if (areAllReplaced && _progress[Truncated[table]]) return false;
         uint[] alterations = areAllReplaced ? [.. now.Columns.Except(before.Columns).Select(column => column.Value)] : [];
-        return await isReplaced[true].Where(filled.ContainsKey).ToAsyncEnumerable()
+        return await replaced.Where(filled.ContainsKey).ToAsyncEnumerable()
             .AnyAsync(async (id, token) => !await IsRewriteAsync(id, before.Storage, alterations, token), ct);
     }
 

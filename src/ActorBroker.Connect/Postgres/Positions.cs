@@ -8,13 +8,10 @@ namespace ActorBroker.Connect.Postgres;
 /// unique nor increasing.</summary>
 internal readonly record struct ChangePosition(ulong Commit, long Index)
 {
-    /// <summary>The name of the source offset before which all changes are in the topics.</summary>
-    public const string Name = "changes";
-
-    public static ChangePosition? Read(IReadOnlyDictionary<string, string> offsets) =>
-        offsets.GetValueOrDefault(Name)?.Split('#') is [var commit, var index]
-            ? new(Lsn(commit), long.Parse(index, CultureInfo.InvariantCulture))
-            : null;
+    /// <summary>All changes before this position are in the topics.</summary>
+    public static readonly StateEntry<ChangePosition?> Entry = new("changes", new(
+        text => text?.Split('#') is [var commit, var index] ? new(Lsn(commit), long.Parse(index, CultureInfo.InvariantCulture)) : null,
+        position => position?.ToString()));
 
     public static ulong Lsn(string? text) => text is null ? 0 : (ulong)NpgsqlLogSequenceNumber.Parse(text);
 
@@ -32,26 +29,29 @@ internal static class WalOrigins
 }
 
 /// <summary>The source offsets of a run, with its position in the WAL.</summary>
-internal sealed class WalProgress(IReadOnlyDictionary<string, string> stored, string publication) : SourceProgress(stored)
+internal sealed class WalProgress(StateView stored, string publication) : SourceProgress(stored)
 {
-    private const string LastName = "last commit";
+    /// <summary>The LSN and time of <see cref="Last"/>, and the position and publication for which they hold.</summary>
+    private static readonly StateEntry<(CommitMark Mark, string Scope)?> LastCommit = new("last commit", new(
+        text => text?.Split(' ', 3) is [var commit, var ticks, var scope]
+            ? (new(ChangePosition.Lsn(commit), long.Parse(ticks, CultureInfo.InvariantCulture)), scope)
+            : null,
+        last => last is var (mark, scope) ? $"{new NpgsqlLogSequenceNumber(mark.Commit)} {mark.Ticks} {scope}" : null));
 
     /// <summary>The last transaction that the slot delivered. Null if it is unknown: a release before 1.4 moves the position without it,
     /// and another publication delivers other transactions.</summary>
-    public CommitMark? Last { get; set; } = stored.GetValueOrDefault(LastName)?.Split(' ', 3) is [var commit, var ticks, var scope]
-        && scope == $"{ChangePosition.Read(stored)} {publication}"
-        ? new(ChangePosition.Lsn(commit), long.Parse(ticks, CultureInfo.InvariantCulture))
-        : null;
+    public CommitMark? Last { get; set; } =
+        stored[LastCommit] is var (mark, scope) && scope == $"{stored[ChangePosition.Entry]} {publication}" ? mark : null;
 
     /// <summary>Null until the capture has a starting point.</summary>
-    public ChangePosition? Next { get; set; } = ChangePosition.Read(stored);
+    public ChangePosition? Next { get; set; } = stored[ChangePosition.Entry];
 
-    public bool HasMoved => Batch.Positions.Count > 0 || Next?.ToString() != this[ChangePosition.Name];
+    public bool HasMoved => Batch.Positions.Count > 0 || Next != this[ChangePosition.Entry];
 
     public override SourceBatch TakeBatch()
     {
-        this[ChangePosition.Name] = Next?.ToString();
-        this[LastName] = Last is { } last ? $"{new NpgsqlLogSequenceNumber(last.Commit)} {last.Ticks} {Next} {publication}" : null;
+        this[ChangePosition.Entry] = Next;
+        this[LastCommit] = Last is { } last ? (last, $"{Next} {publication}") : null;
         return base.TakeBatch();
     }
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>Captures the rows of tables, and then their changes, by logical replication.</summary>
 /// <remarks>A snapshot's rows are always written at their WAL position in the order of changes, so a row never reverts to an older
 /// state. Only the first snapshot comes before all changes.</remarks>
-internal sealed class PostgresSource : SourceConnector, IVerifiable
+internal sealed class PostgresSource : DatabaseSource, IVerifiable
 {
     private readonly ConnectorContext _context;
     private readonly SourceSettings _settings;
@@ -26,12 +26,9 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
 
     internal override SchemaEncoding? Schemas { get; }
 
-    internal override bool DeletesMovedRows => true;
-
     internal override bool CreatesResources => true;
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var (progress, ownership) = (new WalProgress(positions, _settings.Publication), OwnedResources.Stored(_context, positions));
         ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: progress.Next is not null);
@@ -52,14 +49,14 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         await foreach (var batch in new ChangeStream(capture, plan, snapshots).ReadAsync(ct)) yield return batch;
     }
 
-    public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    protected override async Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
         var ownership = OwnedResources.Stored(_context, positions);
 
         // The application must not fail for long, even if the connector is paused, or has stopped at that table.
         await _database.GiveWayAsync(ct);
         await ownership.OwnPublication(_database, _settings).WithdrawUnidentifiedAsync(_settings.Outbox, ct);
-        var lag = await _slot.MeasureAsync(ChangePosition.Read(positions), () => BeforeResetAsync(ownership, ct), ownership, ct);
+        var lag = await _slot.MeasureAsync(positions[ChangePosition.Entry], () => BeforeResetAsync(ownership, ct), ownership, ct);
         var waiting = SnapshotWaits.Read(positions, await Blockers.OfConnectorAsync(_database, ct));
         lag ??= waiting is null ? null : new(0, KnownLosses.UnknownLag);
         return lag is null ? null : lag with { Alarm = lag.Alarm ?? SourceAlarms.Read(positions), Waiting = waiting };
@@ -68,7 +65,7 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
-        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(ChangePosition.Name), ct);
+        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(ChangePosition.Entry), ct);
         var capture = await OpenAsync(new(offsets, _settings.Publication), OwnedResources.Stored(_context, offsets), ct);
         using var records = capture.Records;
         await _database.QueryAsync("SET statement_timeout = 0; SET lock_timeout = 0", ct);
@@ -76,25 +73,35 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     }
 
     /// <summary>Without the stream, a restore shows only until the WAL has grown past the position again.</summary>
-    internal override async Task CheckPositionAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    internal override async Task CheckPositionAsync(StateView offsets, CancellationToken ct)
     {
-        if (ChangePosition.Read(offsets) is { } next && await _slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
+        if (offsets[ChangePosition.Entry] is { } next && await _slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
     }
 
-    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
-
-    internal override async Task RemoveAsync(IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+    internal override async Task RemoveAsync(StateView offsets, CancellationToken ct)
     {
         var ownership = OwnedResources.Stored(_context, offsets);
         if (!ownership.HasSlot) return;
         if ((await ownership.VerifyAsync(_database, _settings, ct)).HasSlot)
         {
-            await _slot.CheckDroppableAsync(ChangePosition.Read(offsets) ?? await BeforeResetAsync(ownership, ct), ct);
+            await _slot.CheckDroppableAsync(offsets[ChangePosition.Entry] ?? await BeforeResetAsync(ownership, ct), ct);
             await _slot.DropOwnAsync(ct);
         }
 
         await ownership.UpgradeAsync(_database, _settings, ct);
         await ownership.OwnPublication(_database, _settings).DropIfOwnAsync(ct);
+    }
+
+    /// <summary>A requested snapshot of a release before 1.5.0 continues as a repeated one. The layout does not show the order of a key's
+    /// columns, so with several of them it starts over.</summary>
+    internal override void Migrate(StateEditor state, StateView old)
+    {
+        foreach (var (table, at) in old.EntriesOf(SnapshotPosition.All))
+        {
+            if (at.Incremental is not { } request) continue;
+            var requested = request.After is [_] ? request.After : null;
+            state[SnapshotPosition.All[table]] = at.Repeated() with { After = at.IsDone ? requested : at.After, Incremental = null };
+        }
     }
 
     protected override ValueTask CloseAsync() => _database.DisposeAsync();
@@ -112,14 +119,15 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
     /// lineage is the ID of a set of offsets, and changes with each reset.</summary>
     private async Task<ChangePosition?> BeforeResetAsync(OwnedResources ownership, CancellationToken ct) =>
         ownership.Lineage is { } offsetsId && offsetsId != _context.OffsetsId && ReadOffsetsOf is { } read
-            ? ChangePosition.Read(await read(offsetsId, ct))
+            ? (await read(offsetsId, ct))[ChangePosition.Entry]
             : null;
 
     private async Task CheckHistoryAsync(WalProgress progress, CancellationToken ct)
     {
         if (progress.Next is not { } next) return;
-        var server = await ServerHistory.FollowAsync(_settings.Address, progress[ServerHistory.Name], next, ct);
-        progress[ServerHistory.Name] = server is not null && await _slot.CoversAsync(next, ct) ? server : throw ServerHistory.SetBack(next);
+        var server = await ServerHistory.FollowAsync(_settings.Address, progress[ServerHistory.Entry], next, ct);
+        if (server is null || !await _slot.CoversAsync(next, ct)) throw ServerHistory.SetBack(next);
+        progress[ServerHistory.Entry] = server;
     }
 
     /// <summary>Creates the publication and the slot, after storing that they are this connector's.</summary>
@@ -130,13 +138,13 @@ internal sealed class PostgresSource : SourceConnector, IVerifiable
         var isFirstStart = progress.Next is null;
         if (verified.HasSlot != stored.HasSlot) await _slot.CheckAsync(verified, isFirstStart, ct);
         if (isFirstStart && verified.HasSlot) await _slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
-        if (isFirstStart) progress[ServerHistory.Name] = await ServerHistory.FollowAsync(_settings.Address, null, null, ct);
+        if (isFirstStart) progress[ServerHistory.Entry] = await ServerHistory.FollowAsync(_settings.Address, null, null, ct);
         if (isFirstStart) capture.Partitions.OnFirstStart();
         capture.Waits.Clear();
         await plan.ScheduleAsync(await capture.Publication.UnpublishedAsync(plan.Tables, ct), ct);
         var ownership = verified with { HasSlot = _settings.ExistingSlot is null, Lineage = _context.OffsetsId };
         if (ownership != stored) yield return ownership.ToBatch();
-        progress.Batch.Positions[SourceResources.Name] = ownership.ToString();
+        progress.Batch.Changes[OwnedResources.Entry] = ownership;
 
         // The first batch reports the connector as running. From then on, the slot must capture every change that no snapshot covers.
         var defersStart = isFirstStart && (!_settings.SnapshotsFirst || !ownership.HasSlot || _settings.Outbox is not null);

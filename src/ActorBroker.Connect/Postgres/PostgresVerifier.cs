@@ -70,7 +70,7 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
     private static bool IsSame(SourceTable table, TableLayout now, TableLayout before) => now.ReadsSameAs(before)
         && (before.Edits is null || !table.IsPartitioned || before.Edits.Storage.Files.ToHashSet().SetEquals(now.Edits!.Storage.Files));
 
-    protected override async Task<(SourceTable, Func<IReadOnlyDictionary<string, string>, Task<bool>>)> AwaitStableAsync(
+    protected override async Task<(SourceTable, Func<StateView, Task<bool>>)> AwaitStableAsync(
         SourceTable table, CancellationToken ct)
     {
         while (true)
@@ -81,12 +81,12 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
             if (IsUpToDate(offsets)) return (now, IsUnchangedAsync);
             await Context.ReportAsync($"waiting for {Context.Connector.Name} to take a snapshot of {table}", ct);
 
-            bool IsUpToDate(ImmutableDictionary<string, string> each) => IsComplete(table, each) && PositionOf(table, each) is var at
+            bool IsUpToDate(StoredState each) => IsComplete(table, each) && PositionOf(table, each) is var at
                 && !FilledPartitions.AwaitsReview(each, table, layout.Edits!.Storage)
                 && (!_capture.RepeatsSnapshots(table)
                     || (IsSame(table, layout, at.Layout ?? layout) && AddedColumns.ToShape(at.Shape, now.Columns) is not null));
 
-            async Task<bool> IsUnchangedAsync(IReadOnlyDictionary<string, string> _) =>
+            async Task<bool> IsUnchangedAsync(StateView _) =>
                 (await DescribeAsync(now, ct)).Layout is var later && later.Columns == layout.Columns && IsSame(table, later, layout);
         }
     }
@@ -102,12 +102,12 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
         return (table, await _capture.LayoutAsync(table, ct));
     }
 
-    protected override async Task<ImmutableDictionary<string, string>> CatchUpAsync(
-        Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct)
+    protected override async Task<StoredState> CatchUpAsync(
+        Func<StoredState, bool> isReady, CancellationToken ct)
     {
         var position = await _capture.Slot.WatermarkAsync(ct);
         return await Context.AwaitOffsetsAsync(
-            Context.Connector, "catch up", offsets => ChangePosition.Read(offsets)?.Commit > position && isReady(offsets), ct);
+            Context.Connector, "catch up", offsets => offsets[ChangePosition.Entry]?.Commit > position && isReady(offsets), ct);
     }
 
     /// <summary>Waits for the transactions that are writing to the table. A commit can be in the topic before other sessions see it, long

@@ -7,8 +7,8 @@ namespace ActorBroker.Connect.Postgres;
 /// off after it.</summary>
 internal static class ServerHistory
 {
-    /// <summary>The name of the source offset that holds the system identifier and the timeline.</summary>
-    public const string Name = "server";
+    /// <summary>The system identifier and the timeline.</summary>
+    public static readonly StateEntry<string?> Entry = new("server", StateFormat.Text);
 
     public static LostChangesException SetBack(ChangePosition next) => new($"the server lacks changes before {next} that were read: "
         + "it is a different server, was restored to an earlier state, or was a standby that lagged");

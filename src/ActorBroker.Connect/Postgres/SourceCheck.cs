@@ -26,7 +26,7 @@ internal sealed class SourceCheck(
         foreach (var name in missing)
         {
             var pattern = new TablePattern(name);
-            var isDropped = selected is not [] && progress.NamesAfter(SnapshotPosition.Prefix).Exists(pattern.Matches);
+            var isDropped = selected is not [] && progress.KeysOf(SnapshotPosition.All).Exists(pattern.Matches);
             (pattern.HasWildcard || isDropped ? unmatched : problems).Add($"there is no table {name} (a name with capitals or blanks "
                 + "needs double quotes; one that was dropped or renamed has to leave the setting tables)");
         }

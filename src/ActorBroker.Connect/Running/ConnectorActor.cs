@@ -23,7 +23,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Producer<string, string> _producer;
-    private ImmutableDictionary<string, string>? _positions;
+    private StoredState? _stored;
     private ConnectorStatus _status;
     private ConnectorStatus? _published;
     private ConnectorStatus? _metered;
@@ -83,11 +83,11 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnProgressed(Progressed progressed)
     {
-        // A batch that stored nothing reports the same Positions object, and does not count as progress. OnMeasured decides from the lag
+        // A batch that stored nothing reports the same state object, and does not count as progress. OnMeasured decides from the lag
         // whether the connector is stalled.
-        var isEmpty = progressed is { Records: 0, DeadLetters: 0 } && ReferenceEquals(progressed.Positions, _positions);
+        var isEmpty = progressed is { Records: 0, DeadLetters: 0 } && ReferenceEquals(progressed.State, _stored);
         if (isEmpty && _openedAt is not null) return;
-        (_positions, _lastProgressAt) = (progressed.Positions, Clock.GetTimestamp());
+        (_stored, _lastProgressAt) = (progressed.State, Clock.GetTimestamp());
         _openedAt ??= _lastProgressAt;
         _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
         _status = _status with
@@ -116,14 +116,14 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         var isIdle = _openedAt is null && _status.State != ConnectorState.Starting;
 
         // A measurement that ignores its cancellation would otherwise freeze the state.
-        _jobs.MeasureAsync(_positions, isIdle, _end.Token).WaitAsync(StallTime, Clock)
+        _jobs.MeasureAsync(_stored, isIdle, _end.Token).WaitAsync(StallTime, Clock)
             .PipeTo(Self, failure: cause => new LagMeasured(null, Error: cause.Message));
     }
 
     private void OnMeasured(LagMeasured measured)
     {
         _isMeasuring = false;
-        if (_positions is null || measured.Positions?.ContainsKey(KnownLosses.Stop) == true) _positions = measured.Positions;
+        if (_stored is null || measured.State?.Has(KnownLosses.Stop) == true) _stored = measured.State;
         if (_deadLettersInRow >= DeadLettersInRowMax && measured.Lag is { Alarm: null } lag)
         {
             var rejected =

@@ -7,8 +7,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Event: the result of a lag measurement.</summary>
 /// <param name="Linger">How long the connector deliberately holds records back.</param>
 /// <param name="Error">Why the measurement failed; null if it succeeded.</param>
-internal sealed record LagMeasured(
-    ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Error = null)
+internal sealed record LagMeasured(ConnectorLag? Lag, StoredState? State = null, TimeSpan Linger = default, string? Error = null)
     : IDeadLetterSuppression
 {
     /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other
@@ -49,7 +48,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
             }
 
             await _resources.DeleteLastingAsync(ct);
-            if (offsets.ContainsKey(SourceResources.Name)) await _resources.StoreAsync(null, ct);
+            if (offsets.Has(SourceResources.Entry)) await _resources.StoreAsync(null, ct);
             await _copies.DeleteAsync(ct);
             await workerContext.Catalog.ForgetAsync(description, ct);
             return;
@@ -58,7 +57,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         await WithConnectorAsync(async (connector, common) =>
         {
             await using var transactions = new ConnectorTransactions(workerContext, description, common, onProgress, task);
-            await transactions.TakeOverAsync(ct);
+            await transactions.TakeOverAsync(connector.Migrate, ct);
 
             // A source that copies tables compares the mask with their columns.
             if (connector is not SourceConnector { StoresLosses: true }) Masks.Follow(common.Transforms.Rules);
@@ -70,7 +69,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
 
     /// <param name="offsets">The connector's offsets; null if they are not loaded yet.</param>
     /// <param name="isIdle">No run is reading, so the offsets are the latest.</param>
-    public async Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string>? offsets, bool isIdle, CancellationToken ct)
+    public async Task<LagMeasured> MeasureAsync(StoredState? offsets, bool isIdle, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(MeasureTimeout, workerContext.Options.Clock);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -104,10 +103,10 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
             measured = measured with { Error = failure.Message };
         }
 
-        if (!storesLosses || !measured.Positions!.Keys.Any(KnownLosses.IsLoss)) return measured;
+        if (!storesLosses || measured.State!.KeysOf(KnownLosses.All) is []) return measured;
 
         // Another task may have ended the loss.
-        var latest = task.Count == 1 ? measured.Positions : await _copies.ReadWithOffsetsAsync(waitsForTransactions: true, ct);
+        var latest = task.Count == 1 ? measured.State : await _copies.ReadWithOffsetsAsync(waitsForTransactions: true, ct);
         return measured with { Losses = KnownLosses.AlarmOf(description.Name, latest) };
     }
 
@@ -158,6 +157,6 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private SourceStop StopOf(CommonSettings common) => new(workerContext.Catalog, description, common);
 
     /// <param name="offsetsId">The ID of a set of offsets. Each offset reset starts a new set.</param>
-    private async Task<IReadOnlyDictionary<string, string>> ReadOffsetsAsync(string offsetsId, CancellationToken ct) =>
-        await workerContext.Catalog.ReadPositionsAsync(description with { Lineage = offsetsId }, waitsForTransactions: true, ct);
+    private Task<StoredState> ReadOffsetsAsync(string offsetsId, CancellationToken ct) =>
+        workerContext.Catalog.ReadStateAsync(description with { Lineage = offsetsId }, waitsForTransactions: true, ct);
 }

@@ -8,8 +8,6 @@ namespace ActorBroker.Connect.Running;
 /// <remarks>Every worker computes the same placement from the description and its own group assignment.</remarks>
 internal sealed record ConnectorTask(int Index, int Count)
 {
-    /// <summary>The name of the setting, and also of the entry among a sink's offsets that holds the number of tasks that wrote
-    /// them.</summary>
     public const string Setting = "tasks";
 
     /// <summary>The partition count of the topic with the connectors' descriptions. The workers share its partitions as a consumer group,

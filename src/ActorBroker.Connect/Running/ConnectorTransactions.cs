@@ -23,14 +23,22 @@ internal sealed class ConnectorTransactions(
 
     public ConnectorTask AssignedTask => task ?? ConnectorTask.Single;
 
-    public ImmutableDictionary<string, string> Positions { get; private set; } = [];
+    public StoredState State { get; private set; } = StoredState.Empty;
 
-    /// <summary>Fences the previous run, and only then reads its offsets.</summary>
-    public async Task TakeOverAsync(CancellationToken ct)
+    /// <summary>Fences the previous run, and only then reads and migrates its state.</summary>
+    /// <param name="migrate">See <see cref="Connector.Migrate"/>.</param>
+    public async Task TakeOverAsync(Action<StateEditor, StateView> migrate, CancellationToken ct)
     {
         await _positions.EnsureAsync(ct);
         await FenceAsync(_producer, ct);
-        await ReloadAsync(ct);
+        var records = await _positions.ReadAsync(waitsForTransactions: true, ct);
+        State = new(records.ToImmutableDictionary(each => each.Key, each => each.Value.Value));
+        if (StateVersion.OldEntriesOf(records) is not { IsEmpty: false } old) return;
+
+        // Only the changes are stored, because a sink's other tasks may be writing their entries.
+        var migrated = new StateEditor(State.Texts.ToDictionary());
+        migrate(migrated, old);
+        await StoreAsync([], [], migrated.ChangesSince(State), ct);
     }
 
     /// <summary>Fences the tasks of a sink's previous task count, which divided the partitions differently.</summary>
@@ -43,7 +51,7 @@ internal sealed class ConnectorTransactions(
             throw new ConnectorException("the number of tasks has changed; this task is being replaced");
         }
 
-        var previous = ConnectorTask.CountIn(Positions);
+        var previous = (int)(State[SinkState.Tasks] ?? 1);
         if (previous == AssignedTask.Count) return;
         foreach (var other in ConnectorTask.All(previous))
         {
@@ -63,7 +71,7 @@ internal sealed class ConnectorTransactions(
 
     /// <summary>Reads the offsets again, including those that the connector's other tasks have stored.</summary>
     public async Task ReloadAsync(CancellationToken ct) =>
-        Positions = await workerContext.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
+        State = await workerContext.Catalog.ReadStateAsync(description, waitsForTransactions: true, ct);
 
     /// <summary>Returns a topic's partition count and record size limit, and creates the topic if it is missing.</summary>
     /// <param name="isFresh">Whether to bypass the cache.</param>
@@ -104,25 +112,24 @@ internal sealed class ConnectorTransactions(
 
     /// <param name="done">The number of processed records, for the status.</param>
     public async Task CommitAsync(
-        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> offsets,
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, StateChanges changes,
         int done, CancellationToken ct)
     {
-        await StoreAsync(records, rejections, offsets, ct);
-        onProgress(new Progressed(Positions, done, rejections.Count));
+        await StoreAsync(records, rejections, changes, ct);
+        onProgress(new Progressed(State, done, rejections.Count));
     }
 
     /// <summary>Commits without reporting the connector as running.</summary>
     public async Task StoreAsync(
-        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> offsets,
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, StateChanges changes,
         CancellationToken ct)
     {
         List<ProducerRecord<byte[], byte[]>> added = [];
         foreach (var rejection in rejections) added.Add(await DeadLetterAsync(rejection, ct));
-        var after = Positions;
-        foreach (var (name, position) in offsets.Where(each => Positions.GetValueOrDefault(each.Key) != each.Value))
+        foreach (var (name, text) in changes.Where(each => State.Texts.GetValueOrDefault(each.Key) != each.Value))
         {
-            added.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), position is null ? null : Encoding.UTF8.GetBytes(position)));
-            after = position is null ? after.Remove(name) : after.SetItem(name, position);
+            var value = text is null ? null : Encoding.UTF8.GetBytes(text);
+            added.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), value) { Headers = StateVersion.Headers });
         }
 
         if (records.Count + added.Count > 0)
@@ -132,7 +139,7 @@ internal sealed class ConnectorTransactions(
             await transaction.CommitAsync(ct);
         }
 
-        Positions = after;
+        State = State.With(changes);
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();

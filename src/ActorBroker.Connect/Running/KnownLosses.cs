@@ -2,47 +2,40 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>The offsets that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
+/// <summary>The entries that say why a copy may differ from its source. Unlike an alarm about a server's state, a loss outlasts its cause:
 /// only a truncate event, a <see cref="SinkReset"/> over an empty target, or <c>connect accept</c> deletes it.</summary>
 internal static partial class KnownLosses
 {
-    public const string Prefix = "alarm ";
+    /// <summary>The description of each loss, with its remedy.</summary>
+    public static readonly StateFamily<Loss, string?> All =
+        new("alarm ", KeyFormat.Of<Loss>(text => Loss.Parse(text), loss => $"{loss}"), StateFormat.Text);
 
-    /// <summary>The loss of a source's position, which concerns all its tables. See <see cref="LostChangesException"/>.</summary>
-    public const string Stop = $"{Prefix}stopped *";
+    public static readonly StateEntry<string?> Stop = All[Loss.Stop];
 
-    /// <summary>The cause of the alarm about a scan's mass delete. Accepting it publishes the deletes, so it is never accepted together
-    /// with another loss, and its text has its own advice.</summary>
-    public const string HeldDeletes = "deletes";
+    /// <summary>By table, the operator's consent to the deletes that a scan has held back.</summary>
+    public static readonly StateFamily<bool> AcceptedDeletes = new("accepted deletes ", StateFormat.Flag);
 
     /// <summary>The unit of a lag that could not be measured, and is reported only for its alarm.</summary>
     public const string UnknownLag = "unknown";
 
     private const int ListedMax = 5;
 
-    /// <param name="cause">One word.</param>
     /// <param name="subject">A table or a topic.</param>
-    public static string NameOf(string cause, string subject) => $"{Prefix}{cause} {subject}";
-
-    public static bool IsLoss(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
-
-    public static bool IsHeld(string name) => name.StartsWith(NameOf(HeldDeletes, ""), StringComparison.Ordinal);
-
-    public static string SubjectOf(string name) => name.Split(' ', 3)[^1];
+    public static StateEntry<string?> Of(LossCause cause, string subject) => All[new(cause, subject)];
 
     /// <returns>Null without a loss.</returns>
-    public static string? AlarmOf(string connector, IReadOnlyDictionary<string, string> offsets)
+    public static string? AlarmOf(string connector, StateView state)
     {
-        if (offsets.TryGetValue(Stop, out var stop)) return stop;
-        var byHeld = offsets.Where(each => IsLoss(each.Key)).OrderBy(each => each.Key, StringComparer.Ordinal)
-            .ToLookup(each => IsHeld(each.Key));
-        var alarms = byHeld[true].Take(ListedMax).Select(each => each.Value).ToList();
-        var losses = byHeld[false].Select(each => each.Value).Distinct().ToList();
+        if (state[Stop] is { } stop) return stop;
+        var all = state.EntriesOf(All);
+        var (held, others) = (all.FindAll(each => each.Key.HoldsDeletes), all.FindAll(each => !each.Key.HoldsDeletes));
+        var alarms = held.Take(ListedMax).Select(each => each.Value!).ToList();
+        var losses = others.Select(each => each.Value!).Distinct().ToList();
         if (losses.Count > 0)
         {
             alarms.Add(string.Join("; ", GroupByRemedy(losses.Take(ListedMax)))
                 + (losses.Count > ListedMax ? $"; `actorbroker connect offsets {connector}` shows {losses.Count - ListedMax} more" : "")
-                + $". {AcceptAdvice(connector, byHeld[false].Select(each => SubjectOf(each.Key)))}");
+                + $". {AcceptAdvice(connector, others.Select(each => each.Key.Subject))}");
         }
 
         return alarms.Count == 0 ? null : string.Join("; ", alarms);

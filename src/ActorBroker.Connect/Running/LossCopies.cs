@@ -9,23 +9,26 @@ namespace ActorBroker.Connect.Running;
 /// </summary>
 internal sealed class LossCopies(BrokerClient client, ConnectorCatalog catalog, ConnectorDescription connector)
 {
-    private readonly CompactedTopic _topic = new(client, $"{catalog.GroupId}.{SourceResources.Name}");
+    private readonly CompactedTopic _topic = SourceResources.TopicOf(client, catalog);
     private readonly string _prefix = $"lost {connector.Kind} {connector.Name} ";
 
-    public async Task<Dictionary<string, string>> ReadAsync(CancellationToken ct) =>
+    public async Task<StateView> ReadAsync(CancellationToken ct) => new(
         (await _topic.ReadAsync(waitsForTransactions: true, ct)).Where(each => each.Key.StartsWith(_prefix, StringComparison.Ordinal))
-        .ToDictionary(each => each.Key[_prefix.Length..], each => each.Value.Value);
+        .ToDictionary(each => each.Key[_prefix.Length..], each => each.Value.Value));
 
     /// <summary>The offsets of a sink that has not run since its reset still lack its losses.</summary>
-    public async Task<ImmutableDictionary<string, string>> ReadWithOffsetsAsync(bool waitsForTransactions, CancellationToken ct) =>
-        (await catalog.ReadPositionsAsync(connector, waitsForTransactions, ct)).SetItems(await ReadAsync(ct));
+    public async Task<StoredState> ReadWithOffsetsAsync(bool waitsForTransactions, CancellationToken ct) =>
+        (await catalog.ReadStateAsync(connector, waitsForTransactions, ct)).With(await ReadAsync(ct));
 
     /// <summary>Changes a known loss of any connector, with its copy if it is a sink's.</summary>
-    /// <param name="text">Null ends the loss.</param>
-    public async Task WriteWithOffsetAsync(string name, string? text, CancellationToken ct)
+    /// <param name="text">Null accepts the loss.</param>
+    public async Task WriteWithOffsetAsync(Loss loss, string? text, CancellationToken ct)
     {
-        await catalog.PositionsOf(connector).WriteAsync(name, text, ct);
-        if (SinkLosses.Parse(name) is not null) await _topic.WriteAsync(_prefix + name, text, ct);
+        var (offsets, name) = (catalog.PositionsOf(connector), KnownLosses.All[loss].Name);
+        var consent = KnownLosses.AcceptedDeletes[loss.Subject];
+        if (loss.HoldsDeletes) await offsets.WriteAsync(consent.Name, consent.Format.Write(text is null), ct);
+        await offsets.WriteAsync(name, text, ct);
+        if (SinkState.Losses.Declares(name)) await _topic.WriteAsync(_prefix + name, text, ct);
     }
 
     /// <param name="value">Null deletes the entry.</param>
@@ -36,6 +39,6 @@ internal sealed class LossCopies(BrokerClient client, ConnectorCatalog catalog, 
 
     public async Task DeleteAsync(CancellationToken ct)
     {
-        foreach (var name in (await ReadAsync(ct)).Keys) await _topic.WriteAsync(_prefix + name, null, ct);
+        foreach (var name in (await ReadAsync(ct)).Texts.Keys) await _topic.WriteAsync(_prefix + name, null, ct);
     }
 }

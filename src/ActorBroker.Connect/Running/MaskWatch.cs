@@ -18,13 +18,14 @@ internal sealed class MaskWatch(SourceResources resources)
         if (_rules is not { HasSeenRow: true } rules || rules.Masked.All(IsStored)) return null;
 
         // Another task or an earlier run may have matched the rest.
-        _stored = [.. resources.LastingIn(await resources.ReadAllAsync(ct)).Keys];
-        var matches = rules.Masked.Where(entry => rules.HasMatched(entry) && !IsStored(entry)).Distinct()
-            .ToDictionary(entry => MaskUsage.MatchedPrefix + entry, string? (_) => MaskUsage.Matched);
-        await resources.CopyLastingAsync(matches, ct);
-        _stored = _stored.Union(matches.Keys);
+        _stored = [.. resources.LastingIn(await resources.ReadAllAsync(ct)).KeysOf(MaskUsage.Matches)];
+        var matched = rules.Masked.Where(entry => rules.HasMatched(entry) && !IsStored(entry)).ToList();
+        StateChanges changes = [];
+        foreach (var entry in matched) changes[MaskUsage.Matches[entry]] = MaskMatch.Found;
+        await resources.CopyLastingAsync(changes, ct);
+        _stored = _stored.Union(matched);
         return MaskUsage.AlarmOf([.. rules.Masked.Where(entry => !IsStored(entry))], "no record has had as a field");
     }
 
-    private bool IsStored(string entry) => _stored.Contains(MaskUsage.MatchedPrefix + entry);
+    private bool IsStored(string entry) => _stored.Contains(entry);
 }

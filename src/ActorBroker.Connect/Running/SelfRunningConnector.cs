@@ -11,7 +11,7 @@ internal abstract class SelfRunningConnector : Connector
     /// <param name="log">The run's transactional writer, which has already fenced all earlier runs.</param>
     public abstract Task RunAsync(ConnectorTransactions log, CancellationToken ct);
 
-    public abstract Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct);
+    public abstract Task<LagMeasured> MeasureAsync(StoredState state, CancellationToken ct);
 
     /// <summary>Deletes what the connector has written.</summary>
     public abstract Task RemoveAsync(CancellationToken ct);

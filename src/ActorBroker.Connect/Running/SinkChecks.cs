@@ -12,10 +12,6 @@ namespace ActorBroker.Connect.Running;
 internal sealed class SinkChecks(
     WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, SinkOffsets offsets)
 {
-    /// <summary>Has a hash of the <see cref="SinkConnector.Address"/> with which the sink last started. It is too short to reveal a
-    /// password in that setting.</summary>
-    private const string ServerKey = "server";
-
     /// <summary>A sink checks its targets, and retries the stopped ones, once in this many lag measurements.</summary>
     private const int MeasurementsPerCheck = 5;
 
@@ -41,19 +37,14 @@ internal sealed class SinkChecks(
     public static TopicPartition[] PartitionsOf(TopicDescription[] topics, ConnectorTask task) =>
         [.. topics.SelectMany(topic => topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))).Where(task.Owns)];
 
-    public static string IdOf(TopicDescription topic) => $"topic {topic.Name}";
-
-    public static string AlarmKeyOf(TopicPartition partition) => $"checked {partition}";
-
-    public static string WaitKeyOf(TopicPartition partition) => $"waits {partition}";
-
     public static bool IsFailure(Exception thrown, CancellationToken ct) => thrown is not RewindException && !ct.IsCancellationRequested;
 
     public string TargetOf(TopicPartition partition) => common.Transforms.Route(partition.Topic);
 
     public async Task OpenAsync(CancellationToken ct)
     {
-        offsets.Deferred[ServerKey] = sink.Address is { } to ? $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(to)) >> 16:x4}" : null;
+        offsets.Deferred[SinkState.Server] =
+            sink.Address is { } to ? $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(to)) >> 16:x4}" : null;
         _partitions = PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), transactions.AssignedTask);
         await CheckServerAsync(sink.OpenAsync, ct);
         await SinkReset.ReviewAsync(offsets, transactions.AssignedTask, common.Transforms, async (target, partition, earlierState) =>
@@ -94,18 +85,18 @@ internal sealed class SinkChecks(
         var age = _checkedAt is { } last ? _clock.GetElapsedTime(last) : TimeSpan.MaxValue;
 
         // Only a check ends the report of a wait, or turns it into an alarm.
-        var hasWait = _partitions.Select(WaitKeyOf).Any(offsets.All.ContainsKey);
+        var hasWait = _partitions.Select(each => SinkState.WaitingRows[each]).Any(offsets.All.Has);
         var isDue = age >= MeasurementsPerCheck * workerContext.Options.MeasureInterval
             && (!isBusy || hasWait || age >= WriteTimePerCheckTime * _checkTime);
         if (isDue) Stops.Retry();
         Stops.RetryBusy(since => _clock.GetElapsedTime(since) >= workerContext.Options.MeasureInterval / 2);
         var positions = offsets.All;
-        foreach (var topic in topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) != $"{topic.Id}"))
+        foreach (var topic in topics.Where(topic => positions[SinkState.TopicIds[topic.Name]] != $"{topic.Id}"))
         {
-            if (!positions.ContainsKey(IdOf(topic))) offsets.Deferred[IdOf(topic)] = $"{topic.Id}";
+            if (!positions.Has(SinkState.TopicIds[topic.Name])) offsets.Deferred[SinkState.TopicIds[topic.Name]] = $"{topic.Id}";
             else if (Active.Any(partition => partition.Topic == topic.Name))
             {
-                var reason = $"{IdOf(topic)} was deleted and created again, so the stored offsets refer to other records";
+                var reason = $"topic {topic.Name} was deleted and created again, so the stored offsets refer to other records";
                 var failure = new ConnectorException(reason, new SinkLossException(SinkLoss.Skipped));
                 await StopAsync(common.Transforms.Route(topic.Name), failure, [], ct);
             }
@@ -164,21 +155,22 @@ internal sealed class SinkChecks(
 
     private async Task CheckAsync(CancellationToken ct)
     {
-        var (startedAt, positions, sinkState) = (_clock.GetTimestamp(), offsets.All, SinkRun.SinkStateOf(offsets.All));
+        var (startedAt, positions, notes) = (_clock.GetTimestamp(), offsets.All, NotesOf(offsets.All));
+        var sinkState = new StateEditor(notes);
         await CheckServerAsync(sink.CheckServerAsync, ct);
         foreach (var partitions in Active.GroupBy(TargetOf))
         {
             try
             {
-                var losses = partitions.Select(each => SinkLosses.NameOf(SinkLoss.Replaced, each)).Where(positions.ContainsKey).ToList();
-                if (losses.Max(name => positions[name]) is { } loss)
+                var replaced = partitions.Where(each => positions.Has(SinkState.Losses[(SinkLoss.Replaced, each)])).ToList();
+                if (replaced.Max(each => positions[SinkState.Losses[(SinkLoss.Replaced, each)]]) is { } loss)
                 {
-                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name, losses.Select(KnownLosses.SubjectOf))}");
+                    throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name, replaced.Select(each => each.Topic))}");
                 }
 
                 RowWait? wait = null;
                 var targets = from partition in partitions
-                              from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(partitions.Key)
+                              from name in sinkState[SinkInput.Routes[partition]].DefaultIfEmpty(partitions.Key)
                               group partition by common.Transforms.RoutesByField ? name : partitions.Key;
                 foreach (var target in targets)
                 {
@@ -188,10 +180,10 @@ internal sealed class SinkChecks(
                 foreach (var partition in partitions)
                 {
                     // A restart does not turn an alarm back into a wait.
-                    var isAlarm = wait?.IsOverdue == true || positions.ContainsKey(AlarmKeyOf(partition));
-                    offsets.Deferred[AlarmKeyOf(partition)] = isAlarm ? wait?.Alarm : null;
-                    offsets.Deferred[WaitKeyOf(partition)] = isAlarm ? null : wait?.Wait;
-                    Stops.Advance(partition, OffsetOf(positions, $"{partition}") ?? Offset.Zero);
+                    var isAlarm = wait?.IsOverdue == true || positions.Has(SinkState.OverdueRows[partition]);
+                    offsets.Deferred[SinkState.OverdueRows[partition]] = isAlarm ? wait?.Alarm : null;
+                    offsets.Deferred[SinkState.WaitingRows[partition]] = isAlarm ? null : wait?.Wait;
+                    Stops.Advance(partition, NextOf(positions, partition) ?? Offset.Zero);
                 }
             }
             catch (Exception failure) when (IsFailure(failure, ct))
@@ -202,9 +194,9 @@ internal sealed class SinkChecks(
 
         // A note that a loss has deleted meanwhile stays deleted.
         var remaining = offsets.All;
-        foreach (var (name, note) in sinkState.Except(SinkRun.SinkStateOf(positions)))
+        foreach (var (name, note) in notes.Except(NotesOf(positions)))
         {
-            if (remaining.ContainsKey(SinkStatePrefix + name)) offsets.Deferred[SinkStatePrefix + name] = note;
+            if (remaining.Has(SinkState.Notes[name])) offsets.Deferred[SinkState.Notes[name]] = note;
         }
 
         (_checkedAt, _checkTime) = (_clock.GetTimestamp(), _clock.GetElapsedTime(startedAt));
@@ -216,13 +208,13 @@ internal sealed class SinkChecks(
         if (common.Transforms.RoutesByField) return false;
         var (all, stored) = (PartitionsOf(await TopicsAsync(workerContext.Client.Admin, common, ct), ConnectorTask.Single), offsets.All);
         var written = all.Where(each => TargetOf(each) == target)
-            .ToDictionary(each => each, each => transactions.AssignedTask.Owns(each) ? OffsetOf(stored, $"{each}") : null);
+            .ToDictionary(each => each, each => transactions.AssignedTask.Owns(each) ? NextOf(stored, each) : null);
         return await new DeletedRows(workerContext.Client, _clock).IncludeAllAsync(written, ct);
     }
 
     private void Forget(SinkLossException loss)
     {
-        foreach (var note in SinkRun.SinkStateOf(offsets.All).Keys.Where(loss.Invalidates)) offsets.Deferred[SinkStatePrefix + note] = null;
+        foreach (var note in offsets.All.KeysOf(SinkState.Notes).Where(loss.Invalidates)) offsets.Deferred[SinkState.Notes[note]] = null;
     }
 
     /// <summary>A loss of the server affects all that was written to it.</summary>
@@ -235,7 +227,7 @@ internal sealed class SinkChecks(
         catch (ConnectorException failure) when (failure.InnerException is RebuildException)
         {
             var positions = offsets.All;
-            throw await ReportAsync(Array.FindAll(_partitions, partition => positions.ContainsKey($"{partition}")), failure, ct);
+            throw await ReportAsync(Array.FindAll(_partitions, partition => positions.Has(SinkState.Next[partition])), failure, ct);
         }
     }
 
@@ -248,7 +240,7 @@ internal sealed class SinkChecks(
         if (remedy is not SinkLossException loss || partitions is []) return failure;
 
         // A mistaken change of the address must not leave a loss behind when it is undone.
-        if (transactions.Positions.TryGetValue(ServerKey, out var server) && server != offsets.All.GetValueOrDefault(ServerKey))
+        if (transactions.State[SinkState.Server] is { } server && server != offsets.All[SinkState.Server])
         {
             ExceptionDispatchInfo.Throw(failure);
         }

@@ -18,7 +18,11 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// sink's state (<c>SinkBatch.Notes</c>).</summary>
     private const int RoutesMax = 1000;
 
-    /// <summary>The targets that each partition has been routed to by a field.</summary>
+    /// <summary>The notes of the targets that each partition has been routed to by a field.</summary>
+    public static readonly StateFamily<TopicPartition, HashSet<string>> Routes =
+        new("routes of ", KeyFormat.Partition, StateJson.Of<HashSet<string>>(() => []), StateLifetime.UntilReset);
+
+    /// <summary>Those that the batch has read.</summary>
     private readonly Dictionary<TopicPartition, HashSet<string>> _routes = [];
 
     /// <summary>Caches unknown schema IDs for one batch, to avoid a registry request per record.</summary>
@@ -32,12 +36,6 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     public int RecordsMax => keepsRows && common.Transforms is { MovesRows: true, RoutesByField: true }
         ? RemovalsMax / (_routes.Count == 0 ? RoutesMax : _routes.Values.Max(targets => targets.Count) + 1)
         : int.MaxValue;
-
-    /// <summary>The targets that a partition has been routed to by a field.</summary>
-    public static HashSet<string> RoutesOf(TopicPartition partition, IDictionary<string, string> sinkState) =>
-        sinkState.TryGetValue(RoutesKeyOf(partition), out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];
-
-    public static string RoutesKeyOf(TopicPartition partition) => $"routes of {partition}";
 
     /// <summary>Makes the next batch ask the schema registry again.</summary>
     public void ForgetFailure() => _registryFailure = null;
@@ -108,7 +106,7 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
             return;
         }
 
-        foreach (var target in TargetsOf(row, record.TopicPartition, batch.Notes))
+        foreach (var target in TargetsOf(row, record.TopicPartition, batch.State))
         {
             accepted.Add(record with { });
             batch.Targets[accepted[^1]] = target;
@@ -126,7 +124,7 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <param name="current">The row's target now; null if it has none.</param>
     private void AddRemovals(Record record, TransformRecord row, string? current, SinkBatch batch, List<Record> accepted)
     {
-        var written = common.Transforms.RoutesByField ? WrittenTargetsOf(record.TopicPartition, batch.Notes) : [row.Topic];
+        var written = common.Transforms.RoutesByField ? WrittenTargetsOf(record.TopicPartition, batch.State) : [row.Topic];
         var removal = DecodedRecord.Of(row.Key, row.TypedKey, null, null);
         if (removal.Key is null) removal = WithOperation(DecodedRecord.Of(null, null, row.Value, row.TypedValue), "d");
         foreach (var target in row.Move!.TargetsAmong(written, current))
@@ -136,14 +134,14 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         }
     }
 
-    private HashSet<string> WrittenTargetsOf(TopicPartition partition, IDictionary<string, string> sinkState) =>
-        _routes.GetValueOrDefault(partition) ?? (_routes[partition] = RoutesOf(partition, sinkState));
+    private HashSet<string> WrittenTargetsOf(TopicPartition partition, StateEditor sinkState) =>
+        _routes.GetValueOrDefault(partition) ?? (_routes[partition] = sinkState[Routes[partition]]);
 
-    private HashSet<string> TargetsOf(TransformRecord row, TopicPartition partition, IDictionary<string, string> sinkState)
+    private HashSet<string> TargetsOf(TransformRecord row, TopicPartition partition, StateEditor sinkState)
     {
         var known = WrittenTargetsOf(partition, sinkState);
         if (row.IsForAllRoutes) return known;
-        if (known.Add(row.Topic)) sinkState[RoutesKeyOf(partition)] = JsonSerializer.Serialize(known);
+        if (known.Add(row.Topic)) sinkState[Routes[partition]] = known;
         return known.Count <= RoutesMax ? [row.Topic] : throw new ConnectorException(
             $"{partition} is routed to more than {RoutesMax} targets: route by a field with fewer values, and reset the offsets");
     }

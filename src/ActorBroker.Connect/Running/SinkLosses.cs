@@ -5,65 +5,26 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Why a sink's copy may differ from its topic. The names are stored in offsets.</summary>
-internal enum SinkLoss
-{
-    /// <summary>A change event became a dead letter.</summary>
-    Rejected,
-
-    /// <summary>The target was dropped, replaced or restored. Only this loss keeps its topics stopped.</summary>
-    Replaced,
-
-    /// <summary>The target has lost a column or some keys.</summary>
-    Damaged,
-
-    /// <summary>The log has lost records that the target has.</summary>
-    Ahead,
-
-    /// <summary>Another topic overwrites the target's rows.</summary>
-    Shared,
-
-    /// <summary>Keys have moved to other partitions, and the target orders their records by offset.</summary>
-    Moved,
-
-    /// <summary>Records were deleted before they were read, alone or with their topic. That stops the topic, and cannot be accepted,
-    /// so it becomes a known loss only with the reset that skips them.</summary>
-    Skipped,
-}
-
 /// <summary>Keeps the <see cref="KnownLosses"/> of a sink. Each partition has its own, because it has its own task and its own truncate
 /// events.</summary>
 /// <param name="offsets">Receives the changes of the connector's offsets.</param>
-internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dictionary<string, string?> offsets)
+internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, StateChanges offsets)
 {
-    private const string Pending = "pending-";
     private static readonly SinkLoss[] EndedByTruncate = [SinkLoss.Rejected, SinkLoss.Damaged, SinkLoss.Ahead];
-
-    public static string NameOf(SinkLoss cause, TopicPartition partition) =>
-        KnownLosses.NameOf($"{cause}-{partition.Partition}".ToLowerInvariant(), partition.Topic);
-
-    /// <returns>Null unless the offset is a sink's loss, known or pending.</returns>
-    public static (SinkLoss Cause, TopicPartition Partition)? Parse(string name) =>
-        name.Split(' ') is [var first, var kind, var topic] && $"{first} " is KnownLosses.Prefix or Pending + KnownLosses.Prefix
-        && kind.Split('-') is [var word, var digits] && Enum.TryParse<SinkLoss>(word, ignoreCase: true, out var cause)
-        && int.TryParse(digits, CultureInfo.InvariantCulture, out var number)
-            ? (cause, new(topic, number))
-            : null;
 
     /// <param name="json">The record's value, decoded if that was possible.</param>
     public static bool IsChangeEvent(IReadOnlyList<RecordHeader> headers, byte[]? json) =>
         headers.Any(each => each.Key == ChangeColumns.Header) || RowChange.IsPlainRow(headers) || OperationOf(headers, json) is not null;
 
     public void Raise(SinkLoss cause, TopicPartition partition, string because) =>
-        offsets[(cause == SinkLoss.Skipped ? Pending : "") + NameOf(cause, partition)] =
+        offsets[(cause == SinkLoss.Skipped ? SinkState.PendingLosses : SinkState.Losses)[(cause, partition)]] =
             common.WithoutSecrets($"the copy of {partition.Topic} may differ, because {because}").ReplaceLineEndings(" ");
 
     /// <summary>Raises the losses of a written batch, and ends those that its truncate events have removed.</summary>
     /// <param name="records">The batch's records before the transforms.</param>
     /// <param name="stored">The offsets before the batch.</param>
     /// <param name="keepsRows">See <see cref="SinkConnector.KeepsCurrentRows"/>. Such a sink also needs every tombstone.</param>
-    public async ValueTask ApplyAsync(
-        SinkBatch batch, List<Record> records, IReadOnlyDictionary<string, string> stored, bool keepsRows, CancellationToken ct)
+    public async ValueTask ApplyAsync(SinkBatch batch, List<Record> records, StateView stored, bool keepsRows, CancellationToken ct)
     {
         foreach (var (cause, partition, because) in batch.Losses)
         {
@@ -72,13 +33,13 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dicti
         }
 
         // A topic that is read again has come back with its records.
-        foreach (var name in batch.Starts.Keys.Select(each => Pending + NameOf(SinkLoss.Skipped, each)).Where(stored.ContainsKey))
+        foreach (var loss in batch.Starts.Keys.Select(each => SinkState.PendingLosses[(SinkLoss.Skipped, each)]).Where(stored.Has))
         {
-            offsets[name] = null;
+            offsets[loss] = null;
         }
 
         Dictionary<TopicPartition, Offset> lost = batch.Starts
-            .Where(start => EndedByTruncate.Any(cause => stored.ContainsKey(NameOf(cause, start.Key)))).ToDictionary();
+            .Where(start => EndedByTruncate.Any(cause => stored.Has(SinkState.Losses[(cause, start.Key)]))).ToDictionary();
         foreach (var record in batch.Rejected.Count > 0 ? records : [])
         {
             if (!batch.Rejected.ContainsKey((record.TopicPartition, record.Offset))) continue;
@@ -94,7 +55,7 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, Dicti
             if (!lost.TryGetValue(record.TopicPartition, out var from) || record.Offset < from) continue;
             var json = batch.ContentOf(record).Value;
             if (json.AsSpan().IndexOf("\"t\""u8) < 0 || OperationOf(record.Headers, json) != "t") continue;
-            foreach (var cause in EndedByTruncate) offsets[NameOf(cause, record.TopicPartition)] = null;
+            foreach (var cause in EndedByTruncate) offsets[SinkState.Losses[(cause, record.TopicPartition)]] = null;
         }
     }
 

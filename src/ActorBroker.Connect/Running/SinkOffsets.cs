@@ -2,34 +2,36 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Log;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Running;
 
 /// <summary>A sink's offsets, with the changes whose commit is deferred; see <see cref="SinkConnector.CommitInterval"/>.</summary>
 internal sealed class SinkOffsets(ConnectorTransactions transactions, LossCopies copies, TimeProvider clock)
 {
-    public const string SinkStatePrefix = "note ";
-
     private Dictionary<string, string> _copied = [];
 
-    /// <summary>Null deletes an entry.</summary>
-    public Dictionary<string, string?> Deferred { get; } = [];
+    public StateChanges Deferred { get; } = [];
 
     public int DeferredRecords { get; set; }
 
     public long CommittedAt { get; private set; }
 
     /// <summary>Includes the deferred offsets.</summary>
-    public ImmutableDictionary<string, string> All => Deferred.Aggregate(
-        transactions.Positions, (all, each) => each.Value is null ? all.Remove(each.Key) : all.SetItem(each.Key, each.Value));
+    public StoredState All => transactions.State.With(Deferred);
 
-    public static Offset? OffsetOf(IReadOnlyDictionary<string, string> offsets, string name) =>
-        offsets.TryGetValue(name, out var text) ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
+    /// <returns>Null until the sink has committed an offset of the partition.</returns>
+    public static Offset? NextOf(StateView state, TopicPartition partition) =>
+        state[SinkState.Next[partition]] is { } next ? new(next) : null;
+
+    /// <summary>A copy of the state that the kind of sink keeps for itself.</summary>
+    public static Dictionary<string, string> NotesOf(StateView state) =>
+        state.KeysOf(SinkState.Notes).ToDictionary(note => note, note => state[SinkState.Notes[note]]!);
 
     public async Task InheritLossesAsync(CancellationToken ct)
     {
-        _copied = (await copies.ReadAsync(ct)).Where(each => IsOwn(each.Key)).ToDictionary();
-        foreach (var (name, value) in SinkReset.Inherit(_copied, All)) Deferred[name] = value;
+        _copied = (await copies.ReadAsync(ct)).Texts.Where(each => IsOwn(each.Key)).ToDictionary();
+        SinkReset.Inherit(new(_copied), All, Deferred);
     }
 
     /// <inheritdoc cref="ConnectorTransactions.StoreAsync"/>
@@ -47,7 +49,7 @@ internal sealed class SinkOffsets(ConnectorTransactions transactions, LossCopies
     /// <summary>A loss and its copy change in one transaction, so a copy without its loss proves a reset.</summary>
     private async Task WithCopiesAsync(Func<ProducerRecord<byte[], byte[]>[], Task> commit, CancellationToken ct)
     {
-        var hasLosses = _copied.Count > 0 || Deferred.Keys.Any(name => SinkLosses.Parse(name) is not null);
+        var hasLosses = _copied.Count > 0 || Deferred.Keys.Any(SinkReset.IsLoss);
         var wanted = hasLosses ? SinkReset.CopiesOf(All, loss => IsOwn(loss) || Deferred.ContainsKey(loss)) : [];
         string[] changed = [.. wanted.Except(_copied).Select(each => each.Key), .. _copied.Keys.Except(wanted.Keys).Where(IsOwn)];
         if (changed is not []) await copies.EnsureAsync(ct);

@@ -6,80 +6,84 @@ namespace ActorBroker.Connect.Running;
 
 /// <summary>Carries a sink's losses over a reset of its offsets, and ends those whose targets were emptied. A replay alone repairs nothing
 /// that the topic no longer has, such as a delete.</summary>
-/// <remarks>The <see cref="LossCopies"/> have each loss, and in <c>reset 3 orders</c> the part of the sink's state that says which targets
-/// the partition had. After a reset, the offsets have that entry too, until the sink has looked at those targets.</remarks>
+/// <remarks>The <see cref="LossCopies"/> have each loss, and its partition's <see cref="SinkState.EarlierTargets"/>. After a reset, the
+/// offsets have that entry too, until the sink has looked at those targets.</remarks>
 internal static class SinkReset
 {
-    /// <summary>Begins the entries of a sink's state that <see cref="SinkConnector.HasRowsAsync"/> gets.</summary>
-    public const string IndexPrefix = "index ";
+    /// <summary>By name, the ID of each index that was written. <see cref="SinkConnector.HasRowsAsync"/> gets these notes.</summary>
+    public static readonly StateFamily<string?> Indexes = new("index ", StateFormat.Text, StateLifetime.UntilReset);
 
-    private const string KeyWord = "reset";
+    private static readonly StateFamily<(SinkLoss Cause, TopicPartition Partition), string?>[] AllLosses =
+        [SinkState.Losses, SinkState.PendingLosses];
+
+    public static bool IsLoss(string name) => Array.Exists(AllLosses, losses => losses.Declares(name));
 
     /// <returns>Null unless the entry is one of the <see cref="LossCopies"/>.</returns>
-    public static TopicPartition? PartitionOf(string name) => SinkLosses.Parse(name)?.Partition ?? Parse(name);
-
-    /// <summary>The entries that must outlast these offsets.</summary>
-    public static Dictionary<string, string> CopiesOf(IReadOnlyDictionary<string, string> offsets, Func<string, bool> isWantedLoss)
+    public static TopicPartition? PartitionOf(string name)
     {
-        Dictionary<string, string> copies = [];
-        var sinkState = SinkRun.SinkStateOf(offsets);
-        string[] indexes = [.. sinkState.Keys.Where(note => note.StartsWith(IndexPrefix, StringComparison.Ordinal))];
-        foreach (var (name, text) in offsets)
-        {
-            if (SinkLosses.Parse(name) is not (_, var partition) || !isWantedLoss(name)) continue;
-            copies[name] = text;
-            copies[NameOf(partition)] = offsets.GetValueOrDefault(NameOf(partition)) ?? JsonSerializer.Serialize(indexes
-                .Append(SinkInput.RoutesKeyOf(partition)).Where(sinkState.ContainsKey).ToDictionary(note => note, note => sinkState[note]));
-        }
-
-        return copies;
+        if (SinkState.Losses.TryParse(name, out var loss) || SinkState.PendingLosses.TryParse(name, out loss)) return loss.Partition;
+        return SinkState.EarlierTargets.TryParse(name, out var partition) ? partition : null;
     }
 
-    /// <summary>The offsets with which a sink begins after a reset.</summary>
-    public static IEnumerable<(string Name, string Value)> Inherit(
-        Dictionary<string, string> copies, IReadOnlyDictionary<string, string> offsets)
+    /// <summary>The entries that must outlast these offsets.</summary>
+    public static Dictionary<string, string> CopiesOf(StateView state, Func<string, bool> isWantedLoss)
     {
-        foreach (var (name, text) in copies)
+        Dictionary<string, string> texts = [];
+        var (copies, notes) = (new StateEditor(texts), SinkOffsets.NotesOf(state));
+        string[] indexes = [.. notes.Keys.Where(Indexes.Declares)];
+        foreach (var (name, text) in state.Texts.Where(each => IsLoss(each.Key) && isWantedLoss(each.Key)))
         {
-            if (SinkLosses.Parse(name) is not var (cause, partition) || offsets.ContainsKey(name)) continue;
+            var partition = PartitionOf(name)!.Value;
+            var targets = indexes.Append(SinkInput.Routes[partition].Name).Where(notes.ContainsKey);
+            texts[name] = text;
+            copies[TargetsOf(partition)] = state[TargetsOf(partition)] ?? targets.ToDictionary(note => note, note => notes[note]);
+        }
 
-            // The reset lets a stopped topic continue.
-            yield return (SinkLosses.NameOf(cause == SinkLoss.Replaced ? SinkLoss.Damaged : cause, partition), text);
-            yield return (NameOf(partition), copies.GetValueOrDefault(NameOf(partition), "{}"));
+        return texts;
+    }
+
+    /// <summary>Adds the entries with which a sink begins after a reset.</summary>
+    public static void Inherit(StateView copies, StateView state, StateChanges changes)
+    {
+        foreach (var losses in AllLosses)
+        {
+            foreach (var ((cause, partition), text) in copies.EntriesOf(losses).Where(each => !state.Has(losses[each.Key])))
+            {
+                // The reset lets a stopped topic continue.
+                changes[SinkState.Losses[(cause == SinkLoss.Replaced ? SinkLoss.Damaged : cause, partition)]] = text;
+                changes[TargetsOf(partition)] = copies[TargetsOf(partition)] ?? [];
+            }
         }
     }
 
     /// <summary>Call it before the task writes. Other tasks may be writing already, so only the rows of its own partitions count.</summary>
     /// <param name="hasRows">See <see cref="SinkConnector.HasRowsAsync"/>.</param>
     public static async Task ReviewAsync(
-        SinkOffsets offsets, ConnectorTask task, Transforms transforms,
-        Func<string, TopicPartition, Dictionary<string, string>, Task<bool>> hasRows)
+        SinkOffsets offsets, ConnectorTask task, Transforms transforms, Func<string, TopicPartition, StateEditor, Task<bool>> hasRows)
     {
-        foreach (var (name, json) in offsets.All)
+        var state = offsets.All;
+        foreach (var partition in state.KeysOf(SinkState.EarlierTargets).Where(task.Owns))
         {
-            if (Parse(name) is not { Topic: var topic } partition || !task.Owns(partition)) continue;
-            var earlier = JsonSerializer.Deserialize<Dictionary<string, string>>(json)!;
-            List<string> filled = [];
-            foreach (var target in transforms.RoutesByField ? SinkInput.RoutesOf(partition, earlier) : [transforms.Route(topic)])
+            var earlier = new StateEditor(state[TargetsOf(partition)]!);
+            HashSet<string> filled = [];
+            foreach (var target in transforms.RoutesByField ? earlier[SinkInput.Routes[partition]] : [transforms.Route(partition.Topic)])
             {
                 if (await hasRows(target, partition, earlier)) filled.Add(target);
             }
 
-            offsets.Deferred[name] = null;
-            if (filled is [])
+            offsets.Deferred[TargetsOf(partition)] = null;
+            if (filled.Count == 0)
             {
-                foreach (var cause in Enum.GetValues<SinkLoss>()) offsets.Deferred[SinkLosses.NameOf(cause, partition)] = null;
+                foreach (var cause in Enum.GetValues<SinkLoss>()) offsets.Deferred[SinkState.Losses[(cause, partition)]] = null;
             }
             else if (transforms.RoutesByField)
             {
                 // The truncate or the next reset that ends the loss must know these targets.
-                offsets.Deferred[SinkOffsets.SinkStatePrefix + SinkInput.RoutesKeyOf(partition)] = JsonSerializer.Serialize(filled);
+                offsets.Deferred[SinkState.NoteOf(SinkInput.Routes[partition])] = filled;
             }
         }
     }
 
-    private static string NameOf(TopicPartition partition) => $"{KeyWord} {partition.Partition} {partition.Topic}";
-
-    private static TopicPartition? Parse(string name) =>
-        name.Split(' ') is [KeyWord, var number, var topic] ? new(topic, int.Parse(number, CultureInfo.InvariantCulture)) : null;
+    private static StateEntry<Dictionary<string, string>?> TargetsOf(TopicPartition partition) =>
+        SinkState.EarlierTargets[partition].As(StateJson.Of<Dictionary<string, string>>());
 }

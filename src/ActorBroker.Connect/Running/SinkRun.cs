@@ -9,17 +9,10 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>Consumes topics and delivers their records to a sink in batches.</summary>
-/// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the batch in flight, for a sink that
-/// needs exactly the same batch again after a failure; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>,
-/// the task count that wrote them; <c>note NAME</c>, an entry of the sink's state; <c>stopped orders-3</c> and
-/// <c>checked orders-3</c>, alarms; <c>busy orders-3</c> and <c>waits orders-3</c>, waits; <c>truncated orders-3</c>, the time of the last
-/// truncate event. All tasks share one set of entries, and each writes those of its partitions.</remarks>
+/// <remarks>What it stores is declared in <see cref="SinkState"/>.</remarks>
 internal sealed class SinkRun(
     WorkerContext workerContext, SinkConnector sink, CommonSettings common, ConnectorTransactions transactions, LossCopies copies)
 {
-    /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
-    private const string CreatedByFirstReleaseKey = "created by 1.0";
-
     private const int AlarmsMax = 5;
 
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
@@ -35,11 +28,11 @@ internal sealed class SinkRun(
     private TopicPartition[] Readable => Array.FindAll(Checks.Active, partition => !Truncates.Holds(partition));
 
     public static async Task<ConnectorLag> MeasureAsync(
-        BrokerAdmin admin, CommonSettings common, ConnectorTask task, IReadOnlyDictionary<string, string> offsets, CancellationToken ct)
+        BrokerAdmin admin, CommonSettings common, ConnectorTask task, StateView offsets, CancellationToken ct)
     {
         var topics = await TopicsAsync(admin, common, ct);
         var partitions = PartitionsOf(topics, task);
-        string[] alarms = [.. partitions.Select(StopOf).Concat(partitions.Select(AlarmKeyOf).Select(offsets.GetValueOrDefault))
+        string[] alarms = [.. partitions.Select(StopOf).Concat(partitions.Select(each => offsets[SinkState.OverdueRows[each]]))
             .Append(common.AlarmFor(topics.Select(topic => topic.Name))).OfType<string>().Distinct()];
         var alarm = alarms is [] ? null : string.Join(". Also, ", alarms.Take(AlarmsMax))
             + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets {common.Name}` shows {alarms.Length - AlarmsMax} more" : "");
@@ -48,31 +41,28 @@ internal sealed class SinkRun(
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
 
         // The offsets of a recreated topic refer to the records of the deleted one.
-        var same = topics.Where(topic => offsets.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
-        var waits = partitions.Select(SinkStops.WaitOf).Concat(partitions.Select(WaitKeyOf)).Select(offsets.GetValueOrDefault);
+        var same = topics.Where(topic => offsets[SinkState.TopicIds[topic.Name]] == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
+        var waits = partitions.Select(each => offsets[SinkState.BusyTargets[each]])
+            .Concat(partitions.Select(each => offsets[SinkState.WaitingRows[each]]));
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm)
         {
             Waiting = string.Join("; ", waits.OfType<string>().Distinct().Take(AlarmsMax)) is [_, ..] text ? text : null,
         };
 
         // The alarm about a loss gives the reason.
-        string? StopOf(TopicPartition partition) => !offsets.TryGetValue(SinkStops.NameOf(partition), out var stop) ? null
-            : offsets.ContainsKey(SinkLosses.NameOf(SinkLoss.Replaced, partition)) ? $"topic {partition.Topic} is stopped"
-            : stop;
+        string? StopOf(TopicPartition partition) =>
+            offsets.Has(SinkState.Stops[partition]) && offsets.Has(SinkState.Losses[(SinkLoss.Replaced, partition)])
+                ? $"topic {partition.Topic} is stopped"
+                : offsets[SinkState.Stops[partition]];
 
         Offset NextOf(TopicPartition partition) =>
-            (same.Contains(partition.Topic) ? OffsetOf(offsets, $"{partition}") : null) ?? starts[partition].Offset;
+            (same.Contains(partition.Topic) ? SinkOffsets.NextOf(offsets, partition) : null) ?? starts[partition].Offset;
     }
-
-    public static Dictionary<string, string> SinkStateOf(IReadOnlyDictionary<string, string> offsets) => offsets
-        .Where(each => each.Key.StartsWith(SinkStatePrefix, StringComparison.Ordinal))
-        .ToDictionary(each => each.Key[SinkStatePrefix.Length..], each => each.Value);
 
     public async Task RunAsync(CancellationToken ct)
     {
         await transactions.FenceOtherTasksAsync(ct);
-        if (!_offsets.All.IsEmpty && !_offsets.All.ContainsKey(ConnectorTask.Setting)) _offsets.Deferred[CreatedByFirstReleaseKey] = "true";
-        _offsets.Deferred[ConnectorTask.Setting] = $"{transactions.AssignedTask.Count}";
+        _offsets.Deferred[SinkState.Tasks] = transactions.AssignedTask.Count;
         await _offsets.InheritLossesAsync(ct);
         await Checks.OpenAsync(ct);
         Truncates.Resume(Checks.Active);
@@ -88,8 +78,8 @@ internal sealed class SinkRun(
             }
             catch (RewindException lost)
             {
-                _offsets.Deferred[$"{lost.Partition}"] = $"{lost.Offset}";
-                _offsets.Deferred[SinkStatePrefix + lost.Note.Key] = lost.Note.Value;
+                _offsets.Deferred[SinkState.Next[lost.Partition]] = lost.Offset;
+                _offsets.Deferred[SinkState.NoteOf(lost.Note)] = lost.Offset;
                 Truncates.Forget(lost.Partition);
                 Checks.MakeDue();
                 await _offsets.CommitAsync([], ct);
@@ -106,27 +96,24 @@ internal sealed class SinkRun(
         }
     }
 
-    private static string InFlightKeyOf(TopicPartition partition) => $"writing {partition}";
+    private Offset? InFlightEndOf(TopicPartition partition) => _offsets.All[SinkState.InFlight[partition]] is { } end ? new(end) : null;
 
     private Consumer<byte[], byte[]> Read(IEnumerable<TopicPartition> partitions)
     {
         var consumer = workerContext.Client.CreateConsumer<byte[], byte[]>(
             new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
-        consumer.Assign(
-            partitions.Select(
-                each => new TopicPartitionStart(
-                    each, OffsetOf(_offsets.All, $"{each}") is { } next ? Start.At(next) : Start.Earliest)
-                {
-                    End = OffsetOf(_offsets.All, InFlightKeyOf(each)),
-                }));
+        consumer.Assign(partitions.Select(each =>
+            new TopicPartitionStart(each, NextOf(_offsets.All, each) is { } next ? Start.At(next) : Start.Earliest)
+            {
+                End = InFlightEndOf(each),
+            }));
         return consumer;
     }
 
     /// <summary>Redelivers the batch that was in flight when the previous run ended.</summary>
     private async Task RedeliverAsync(TopicPartition[] partitions, CancellationToken ct)
     {
-        var ends = partitions.Where(each => _offsets.All.ContainsKey(InFlightKeyOf(each)))
-            .ToDictionary(each => each, each => OffsetOf(_offsets.All, InFlightKeyOf(each))!.Value);
+        var ends = partitions.Where(each => InFlightEndOf(each) is not null).ToDictionary(each => each, each => InFlightEndOf(each)!.Value);
         if (ends.Count == 0) return;
         await using var consumer = Read(ends.Keys);
         await DeliverAsync(await consumer.ToListAsync(ct), ends, ct);
@@ -151,7 +138,7 @@ internal sealed class SinkRun(
             // The consumer's position skips transaction markers, but never a record that is not yet delivered.
             var positions = _offsets.All;
             var ends = partitions.Select(each => (each, Position: consumer.Position(each)))
-                .Where(at => at.Position > (OffsetOf(positions, $"{at.each}") ?? Offset.Zero))
+                .Where(at => at.Position > (NextOf(positions, at.each) ?? Offset.Zero))
                 .ToDictionary(at => at.each, at => at.Position!.Value);
             foreach (var record in records.Where(record => ends.GetValueOrDefault(record.TopicPartition) <= record.Offset))
             {
@@ -185,8 +172,9 @@ internal sealed class SinkRun(
     {
         if (_batching.IsRepeatable && records.Count > 0)
         {
-            await transactions.CommitAsync(
-                [], [], ends.ToDictionary(end => InFlightKeyOf(end.Key), string? (end) => $"{end.Value}"), 0, ct);
+            StateChanges inFlight = [];
+            foreach (var (partition, end) in ends) inFlight[SinkState.InFlight[partition]] = end.Value;
+            await transactions.CommitAsync([], [], inFlight, 0, ct);
 
             // Sinks that need repeatable batches write each batch as a file. Reload the shared sink state, so that the file gets the column
             // types that other tasks have chosen. These batches are infrequent, so the reload is cheap.
@@ -195,12 +183,11 @@ internal sealed class SinkRun(
 
         var (changed, positions) = (new List<Record>(records.Count), _offsets.All);
         var batch = new SinkBatch(
-            changed, ends.Keys.ToDictionary(each => each, each => OffsetOf(positions, $"{each}") ?? Offset.Zero))
+            changed, ends.Keys.ToDictionary(each => each, each => NextOf(positions, each) ?? Offset.Zero))
         {
-            // Notes is the state that the sink keeps between batches.
-            Notes = SinkStateOf(_offsets.All),
+            Notes = NotesOf(positions),
             Task = transactions.AssignedTask,
-            IsOfFirstRelease = _offsets.All.ContainsKey(CreatedByFirstReleaseKey),
+            IsOfFirstRelease = positions[SinkState.IsOfFirstRelease],
             Route = common.Transforms.Route,
             MovesRows = common.Transforms.MovesRows,
             StopsAtRejection = common.DeadLetterTopic is null,
@@ -225,10 +212,10 @@ internal sealed class SinkRun(
                select new Rejection(
                    record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[key]),
         ];
-        foreach (var (name, note) in batch.Notes) _offsets.Deferred[SinkStatePrefix + name] = note;
+        foreach (var (name, note) in batch.Notes) _offsets.Deferred[SinkState.Notes[name]] = note;
         foreach (var (partition, end) in ends)
         {
-            (_offsets.Deferred[$"{partition}"], _offsets.Deferred[InFlightKeyOf(partition)]) = ($"{end}", null);
+            (_offsets.Deferred[SinkState.Next[partition]], _offsets.Deferred[SinkState.InFlight[partition]]) = (end.Value, null);
             Checks.Stops.Advance(partition, end);
             Truncates.Advance(partition);
         }

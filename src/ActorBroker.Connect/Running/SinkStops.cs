@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>The partitions that a sink does not read for now, because their target has a problem or is busy. Their offsets stay, so their
 /// records wait in the log.</summary>
 /// <param name="offsets">Receives the changes of the connector's offsets, which have the reasons for the status.</param>
-internal sealed class SinkStops(CommonSettings common, Dictionary<string, string?> offsets)
+internal sealed class SinkStops(CommonSettings common, StateChanges offsets)
 {
     private const int ReasonLengthMax = 2000;
     private readonly HashSet<TopicPartition> _stopped = [];
@@ -17,26 +17,22 @@ internal sealed class SinkStops(CommonSettings common, Dictionary<string, string
     /// <summary>The stopped partitions whose targets were only busy, with the timestamp of that.</summary>
     private readonly Dictionary<TopicPartition, long> _busy = [];
 
-    public static string WaitOf(TopicPartition partition) => $"busy {partition}";
-
-    public static string NameOf(TopicPartition partition) => $"stopped {partition}";
-
     public bool IsStopped(TopicPartition partition) => _stopped.Contains(partition);
 
     public void Stop(TopicPartition partition, string reason, Offset failedAt)
     {
         _stopped.Add(partition);
         _busy.Remove(partition);
-        (_failedAt[partition], offsets[WaitOf(partition)]) = (failedAt, null);
+        (_failedAt[partition], offsets[SinkState.BusyTargets[partition]]) = (failedAt, null);
         reason = MessageFormat.Shorten(common.WithoutSecrets(reason), ReasonLengthMax).ReplaceLineEndings(" ");
-        offsets[NameOf(partition)] = $"topic {partition.Topic} is stopped: {reason} (the sink retries by itself)";
+        offsets[SinkState.Stops[partition]] = $"topic {partition.Topic} is stopped: {reason} (the sink retries by itself)";
     }
 
     /// <summary>Stops a partition for a moment, and without an alarm.</summary>
     public void Defer(TopicPartition partition, string wait, Offset failedAt, long timestamp)
     {
         _stopped.Add(partition);
-        (_failedAt[partition], _busy[partition], offsets[WaitOf(partition)]) = (failedAt, timestamp, wait);
+        (_failedAt[partition], _busy[partition], offsets[SinkState.BusyTargets[partition]]) = (failedAt, timestamp, wait);
     }
 
     /// <summary>Lets all partitions be read again. Their reasons stay until they <see cref="Advance"/>.</summary>
@@ -61,6 +57,6 @@ internal sealed class SinkStops(CommonSettings common, Dictionary<string, string
     {
         if (next < _failedAt.GetValueOrDefault(partition)) return;
         _failedAt.Remove(partition);
-        offsets[NameOf(partition)] = offsets[WaitOf(partition)] = null;
+        offsets[SinkState.Stops[partition]] = offsets[SinkState.BusyTargets[partition]] = null;
     }
 }

@@ -29,13 +29,13 @@ internal sealed class SinkTruncates(WorkerContext workerContext, ConnectorTransa
 
     /// <summary>Holds the partitions that the previous run may have held.</summary>
     public void Resume(TopicPartition[] partitions) =>
-        _held.UnionWith(partitions.Where(partition => transactions.Positions.ContainsKey(NameOf(partition))));
+        _held.UnionWith(partitions.Where(partition => transactions.State.Has(SinkState.TruncatedAt[partition])));
 
     /// <summary>Call it when a partition is read again from an earlier offset.</summary>
     public void Forget(TopicPartition partition)
     {
         _held.Remove(partition);
-        offsets.Deferred[NameOf(partition)] = null;
+        offsets.Deferred[SinkState.TruncatedAt[partition]] = null;
     }
 
     /// <summary>Ends each partition of a batch with its first truncate event. Sources give those the key <c>{}</c>.</summary>
@@ -58,7 +58,7 @@ internal sealed class SinkTruncates(WorkerContext workerContext, ConnectorTransa
     public void Advance(TopicPartition partition)
     {
         if (!_cuts.Remove(partition, out var truncate)) return;
-        (offsets.Deferred[NameOf(partition)], _pause) = ($"{truncate.TimestampMs}", TimeSpan.Zero);
+        (offsets.Deferred[SinkState.TruncatedAt[partition]], _pause) = (truncate.TimestampMs, TimeSpan.Zero);
         _held.Add(partition);
     }
 
@@ -83,22 +83,19 @@ internal sealed class SinkTruncates(WorkerContext workerContext, ConnectorTransa
         return _held.Count < count;
     }
 
-    private static string NameOf(TopicPartition partition) => $"truncated {partition}";
-
-    private static long TimeOf(IReadOnlyDictionary<string, string> stored, TopicPartition partition) =>
-        long.Parse(stored.GetValueOrDefault(NameOf(partition), "-1"), CultureInfo.InvariantCulture);
+    private static long TimeOf(StateView stored, TopicPartition partition) => stored[SinkState.TruncatedAt[partition]] ?? -1;
 
     private async Task<TopicPartition[]> PartitionsOfAsync(string topic, CancellationToken ct) =>
         [.. (await _admin.FindTopicAsync(topic, ct))?.Partitions.Select(each => new TopicPartition(topic, each.Number)) ?? []];
 
     /// <summary>A partition may have its truncate a moment earlier, or none at all, so its records' timestamps decide then.</summary>
-    private async Task<bool> IsWrittenAsync(string topic, long timeMs, IReadOnlyDictionary<string, string> stored, CancellationToken ct)
+    private async Task<bool> IsWrittenAsync(string topic, long timeMs, StateView stored, CancellationToken ct)
     {
         var behind = Array.FindAll(await PartitionsOfAsync(topic, ct), partition => TimeOf(stored, partition) < timeMs);
         if (behind is []) return true;
         var later = await _admin.OffsetsAsync(behind, OffsetSpec.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(timeMs + 1)), ct: ct);
         var ends = await _admin.OffsetsAsync(behind, OffsetSpec.Latest, ct: ct);
         return behind.All(each =>
-            (SinkOffsets.OffsetOf(stored, $"{each}") ?? Offset.Zero) >= (later[each].Offset == Offset.None ? ends : later)[each].Offset);
+            (SinkOffsets.NextOf(stored, each) ?? Offset.Zero) >= (later[each].Offset == Offset.None ? ends : later)[each].Offset);
     }
 }

@@ -9,8 +9,13 @@ internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
     KeyedTopics keyed, WrittenTopics written, string? deadLetterTopic)
 {
-    /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
-    private const string RouteOffset = "route";
+    /// <summary>The targets to which a field has routed rows of a topic.</summary>
+    private static readonly StateFamily<(string Topic, string Target), bool> Routes = new(
+        "route ",
+        KeyFormat.Of<(string Topic, string Target)>(
+            text => text.Split(' ') is [var topic, var target] ? (topic, target) : null, route => $"{route.Topic} {route.Target}"),
+        StateFormat.FlagOf("used"));
+
     private readonly List<Record> _records = [];
     private readonly HashSet<string> _compacted = [];
 
@@ -20,11 +25,11 @@ internal sealed class SourceRun(
     private readonly HashSet<(string Topic, string Target)> _routes = [];
 
     /// <summary>The <see cref="TableProblem"/>s since the last commit.</summary>
-    private readonly Dictionary<string, string> _problems = [];
+    private readonly Dictionary<string, TableProblem> _problems = [];
     private (string Topic, string Target) _lastWritten;
 
-    /// <summary>Names the offset that is set when a change of the table with this topic becomes a dead letter.</summary>
-    public static string RejectionAlarmOf(string topic) => KnownLosses.NameOf("rejected", topic);
+    /// <summary>The loss that is raised when a change of the table with this topic becomes a dead letter.</summary>
+    public static StateEntry<string?> RejectionAlarmOf(string topic) => KnownLosses.Of(LossCause.Rejected, topic);
 
     public async Task RunAsync(CancellationToken ct)
     {
@@ -35,9 +40,9 @@ internal sealed class SourceRun(
                 await ReadAsync(ct);
                 return;
             }
-            catch (TableProblemException failure) when (!_problems.ContainsKey(TableProblem.Prefix + failure.Table))
+            catch (TableProblemException failure) when (!_problems.ContainsKey(failure.Table))
             {
-                _problems[TableProblem.Prefix + failure.Table] = failure.Problem.ToString();
+                _problems[failure.Table] = failure.Problem;
                 _records.Clear();
                 _routes.Clear();
             }
@@ -46,24 +51,25 @@ internal sealed class SourceRun(
 
     private async Task ReadAsync(CancellationToken ct)
     {
-        foreach (var name in transactions.Positions.Keys.Where(_ => transforms.RoutesByField))
-        {
-            if (name.Split(' ') is [RouteOffset, var topic, var target]) _routes.Add((topic, target));
-        }
-
-        var targets = source.TablesIn(transactions.Positions).Select(TopicOf)
+        if (transforms.RoutesByField) _routes.UnionWith(transactions.State.KeysOf(Routes));
+        var targets = source.TablesIn(transactions.State).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
         var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : [];
         var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries.Keys, targets, ct) : [];
-        foreach (var (name, value) in transactions.Positions.IsEmpty ? resources.LastingIn(entries) : []) inherited[name] = value;
-        var positions = transactions.Positions.SetItems(inherited).SetItems(_problems);
-        if (source.CreatesResources) positions = resources.AddTo(positions, entries);
-        await foreach (var batch in source.ReadAsync(positions, ct))
+        foreach (var (name, text) in transactions.State.IsEmpty ? resources.LastingIn(entries).Texts : StoredState.Empty.Texts)
+        {
+            inherited[name] = text;
+        }
+
+        var state = transactions.State.With(inherited);
+        foreach (var (table, problem) in _problems) state = state.With(TableProblem.OfLastAttempt[table], problem);
+        if (source.CreatesResources) state = resources.AddTo(state, entries);
+        await foreach (var batch in source.ReadAsync(state.Texts, ct))
         {
             if (batch.IsResourcesOnly)
             {
-                await resources.StoreAsync(batch.Positions[SourceResources.Name], ct);
+                await resources.StoreAsync(batch.Changes[SourceResources.Entry.Name], ct);
                 continue;
             }
 
@@ -74,14 +80,14 @@ internal sealed class SourceRun(
                 if (batch.Rejections.Count > rejected) RaiseAlarm(batch, batch.Records[i].Topic, batch.Details[i]);
             }
 
-            if (_records.Count > 0) MaskUsage.Record(transforms.Rules, batch, transactions.Positions);
-            if (source.StoresLosses) await resources.CopyLastingAsync(batch.Positions, ct);
-            foreach (var (name, value) in inherited) batch.Positions.TryAdd(name, value);
+            if (_records.Count > 0) MaskUsage.Record(transforms.Rules, batch, transactions.State);
+            if (source.StoresLosses) await resources.CopyLastingAsync(batch.Changes, ct);
+            foreach (var (name, value) in inherited) batch.Changes.TryAdd(name, value);
             inherited.Clear();
             await written.StoreAsync(ct);
             var count = _records.Count + batch.RecordsWrittenDirectly;
             _records.AddRange(batch.StateRecords);
-            await transactions.CommitAsync(_records, batch.Rejections, batch.Positions, count, ct);
+            await transactions.CommitAsync(_records, batch.Rejections, batch.Changes, count, ct);
             _records.Clear();
             _problems.Clear();
         }
@@ -89,24 +95,23 @@ internal sealed class SourceRun(
 
     /// <summary>Stores a loss for each table whose topic was deleted.</summary>
     /// <returns>The offsets with which the source begins if its topics have rows from before a reset.</returns>
-    private async Task<Dictionary<string, string>> ReviewWrittenAsync(
+    private async Task<StateChanges> ReviewWrittenAsync(
         IEnumerable<string> keys, List<(string, string)> targets, CancellationToken ct)
     {
-        Dictionary<string, string> offsets = [];
-        Dictionary<string, string?> losses = [];
+        StateChanges offsets = [], losses = [];
         foreach (var (topic, target, exists) in await written.LoadAsync(keys, targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
             if (exists) _unwritten.Add(target);
-            if (!exists && source.TablesIn(transactions.Positions).FirstOrDefault(each => TopicOf(each) == topic) is { } table)
+            if (!exists && source.TablesIn(transactions.State).FirstOrDefault(each => TopicOf(each) == topic) is { } table)
             {
-                losses[KnownLosses.NameOf("deleted", table)] = $"topic {target} was deleted, so it lacks rows: "
+                losses[KnownLosses.Of(LossCause.Deleted, table)] = $"topic {target} was deleted, so it lacks rows: "
                     + $"{KnownLosses.SnapshotCommand(written.Connector, table)} reads them again";
             }
 
-            if (!exists || !transactions.Positions.IsEmpty) continue;
-            offsets[WrittenTopics.InheritedPrefix + topic] = "true";
-            if (transforms.RoutesByField && _routes.Add((topic, target))) offsets[$"{RouteOffset} {topic} {target}"] = "used";
+            if (!exists || !transactions.State.IsEmpty) continue;
+            offsets[WrittenTopics.Inherited[topic]] = true;
+            if (transforms.RoutesByField && _routes.Add((topic, target))) offsets[Routes[(topic, target)]] = true;
         }
 
         await transactions.StoreAsync([], [], losses, ct);
@@ -120,12 +125,12 @@ internal sealed class SourceRun(
     {
         if (details.Table is { } table)
         {
-            batch.Positions[RejectionAlarmOf(topic)] = $"{topic} lacks a value or a change that became a dead letter: correct the cause "
+            batch.Changes[RejectionAlarmOf(topic)] = $"{topic} lacks a value or a change that became a dead letter: correct the cause "
                 + $"that {deadLetterTopic} names, and run {KnownLosses.SnapshotCommand(written.Connector, table)}";
         }
         else if (source.StoresLosses && !details.IsMetadata)
         {
-            batch.Positions[RejectionAlarmOf("outbox")] =
+            batch.Changes[RejectionAlarmOf("outbox")] =
                 "events of the outbox became dead letters: correct the cause, and insert them into the outbox again";
         }
     }
@@ -175,7 +180,7 @@ internal sealed class SourceRun(
             var holdsRows = details.IsChange || (changed.IsRow && await keyed.HoldsRowsAsync(changed.Topic, exists: true, ct));
             if (holdsRows && transforms.RoutesByField && _routes.Add((record.Topic, changed.Topic)))
             {
-                batch.Positions[$"{RouteOffset} {record.Topic} {changed.Topic}"] = "used";
+                batch.Changes[Routes[(record.Topic, changed.Topic)]] = true;
             }
         }
     }

@@ -11,42 +11,41 @@ internal sealed class SourceStop(ConnectorCatalog catalog, ConnectorDescription 
 
     public async Task RunAsync(SourceRun run, ConnectorTransactions transactions, CancellationToken ct)
     {
-        if (transactions.Positions.TryGetValue(KnownLosses.Stop, out var stop)) throw new ConnectorException(stop);
+        if (transactions.State[KnownLosses.Stop] is { } stored) throw new ConnectorException(stored);
         try
         {
             await run.RunAsync(ct);
         }
-        catch (LostChangesException lost) when (!transactions.Positions.IsEmpty)
+        catch (LostChangesException lost) when (!transactions.State.IsEmpty)
         {
             // In a transaction, because a run that was replaced has an outdated position, and must not stop its successor.
-            stop = TextOf(lost);
-            await transactions.StoreAsync([], [], new Dictionary<string, string?> { [KnownLosses.Stop] = stop }, ct);
+            var stop = TextOf(lost);
+            await transactions.StoreAsync([], [], new() { [KnownLosses.Stop] = stop }, ct);
             throw new ConnectorException(stop);
         }
     }
 
     /// <param name="isIdle">No run is reading, so only this measurement can notice a lost position.</param>
-    public async Task<LagMeasured> MeasureAsync(
-        SourceConnector source, ImmutableDictionary<string, string> offsets, bool isIdle, CancellationToken ct)
+    public async Task<LagMeasured> MeasureAsync(SourceConnector source, StoredState offsets, bool isIdle, CancellationToken ct)
     {
         try
         {
-            var lag = await source.MeasureAsync(offsets, ct);
+            var lag = await source.MeasureAsync(offsets.Texts, ct);
             if (isIdle) await source.CheckPositionAsync(offsets, ct);
             return new(lag, offsets);
         }
         catch (LostChangesException lost) when (isIdle)
         {
-            if (offsets.ContainsKey(KnownLosses.Stop)) return new(null, offsets);
-            var stored = await catalog.ReadPositionsAsync(connector, waitsForTransactions: true, ct);
-            if (!stored.TryGetValue(KnownLosses.Stop, out var stop))
+            if (offsets.Has(KnownLosses.Stop)) return new(null, offsets);
+            var stored = await catalog.ReadStateAsync(connector, waitsForTransactions: true, ct);
+            if (stored[KnownLosses.Stop] is not { } stop)
             {
                 // A run has moved on meanwhile, or the offsets were reset.
-                if (stored.IsEmpty || stored.Remove(SourceResources.Name).Except(offsets).Any()) throw;
-                await catalog.PositionsOf(connector).WriteAsync(KnownLosses.Stop, stop = TextOf(lost), ct);
+                if (stored.IsEmpty || stored.With(SourceResources.Entry, null).Texts.Except(offsets.Texts).Any()) throw;
+                await catalog.PositionsOf(connector).WriteAsync(KnownLosses.Stop.Name, stop = TextOf(lost), ct);
             }
 
-            return new(null, offsets.SetItem(KnownLosses.Stop, stop));
+            return new(null, offsets.With(KnownLosses.Stop, stop));
         }
     }
 

@@ -10,20 +10,14 @@ internal sealed record TableProblem(string Text, string? Cause = null, string[]?
 {
     public const string Schema = "schema", Lock = "lock";
 
-    /// <summary>With a table, names the entry among its offsets in which a source finds the problem that ended its last attempt. It is
-    /// not stored.</summary>
-    public const string Prefix = "problem ";
-
-    public static TableProblem? Parse(string? text) =>
-        text is null ? null : JsonSerializer.Deserialize<TableProblem>(text, JsonText.Options);
+    /// <summary>By table, the problem that ended a source's last attempt. It is not stored.</summary>
+    public static readonly StateFamily<TableProblem?> OfLastAttempt = new("problem ", StateJson.Of<TableProblem>());
 
     /// <returns>Null if the registry has failed, which is no problem of one table.</returns>
     public static TableProblem? OfRefusal(ConnectorException failure, string topic) => failure.InnerException
         is RegistryException { Error: RegistryError.Incompatible or RegistryError.InvalidSchema or RegistryError.InvalidSubject }
         ? new(failure.Message, Schema, [topic])
         : null;
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }
 
 /// <summary>A problem that shows only while a table is being published. The framework discards the batch, and starts the source again

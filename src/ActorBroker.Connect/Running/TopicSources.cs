@@ -29,8 +29,8 @@ internal sealed class TopicSources(WorkerContext worker)
         {
             if (!(await worker.Catalog.ListAsync(ct: ct)).TryGetValue(source.Key, out var connector)) continue;
 
-            // A topic's name does not give back its table's, but each table has offsets that are named by one word and the table.
-            var subjects = (await worker.Catalog.ReadPositionsAsync(connector, ct: ct)).Keys.Select(name => name.Split(' ', 2)[^1]);
+            // A topic's name does not give back its table's, but each table has a snapshot's position.
+            var subjects = (await worker.Catalog.ReadStateAsync(connector, ct: ct)).KeysOf(SourceState.Snapshots);
             found.AddRange(subjects.IntersectBy(source, table => RouteTemplate.TopicOf(source.Key, table))
                 .Order(StringComparer.Ordinal).Select(table => (source.Key, table)));
         }

@@ -18,8 +18,7 @@ internal sealed record Stop
 internal sealed record RunStarted(Task Run);
 
 /// <summary>Event: a batch is stored, or there was nothing to store.</summary>
-/// <param name="Positions">All of the connector's current offsets.</param>
-internal sealed record Progressed(ImmutableDictionary<string, string> Positions, int Records, int DeadLetters);
+internal sealed record Progressed(StoredState State, int Records, int DeadLetters);
 
 /// <summary>Event: a run has failed.</summary>
 internal sealed record RunFailed(string Reason);

@@ -7,12 +7,12 @@ namespace ActorBroker.Connect.Running;
 /// itself, so these entries do too.</summary>
 internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalog, string connector)
 {
-    /// <summary>With a table's topic before routing, names an offset that says that it has rows from before the other offsets.</summary>
-    public const string InheritedPrefix = "inherited ";
+    /// <summary>By a table's topic before routing, whether it has rows from before the other offsets.</summary>
+    public static readonly StateFamily<bool> Inherited = new("inherited ", StateFormat.Flag);
 
     private const string KeyWord = "written";
 
-    private readonly CompactedTopic _store = StoreOf(client, catalog);
+    private readonly CompactedTopic _store = SourceResources.TopicOf(client, catalog);
     private readonly HashSet<(string Topic, string Target)> _known = [];
     private readonly List<ProducerRecord<string, string>> _unstored = [];
 
@@ -21,7 +21,7 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
     /// <summary>Reads the entries of all connectors.</summary>
     public static async Task<IEnumerable<(string Connector, string Topic, string Target)>> ReadAllAsync(
         BrokerClient client, ConnectorCatalog catalog, CancellationToken ct) =>
-        Parse((await StoreOf(client, catalog).ReadAsync(waitsForTransactions: true, ct)).Keys);
+        Parse((await SourceResources.TopicOf(client, catalog).ReadAsync(waitsForTransactions: true, ct)).Keys);
 
     /// <summary>Reads the entries. The next <see cref="StoreAsync"/> forgets those of deleted topics.</summary>
     /// <param name="keys">Those of <see cref="SourceResources.ReadAllAsync"/>.</param>
@@ -60,9 +60,6 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
 
     private static IEnumerable<(string Connector, string Topic, string Target)> Parse(IEnumerable<string> keys) =>
         keys.Select(key => key.Split(' ')).Where(words => words is [KeyWord, _, _, _]).Select(words => (words[1], words[2], words[3]));
-
-    private static CompactedTopic StoreOf(BrokerClient client, ConnectorCatalog catalog) =>
-        new(client, $"{catalog.GroupId}.{SourceResources.Name}");
 
     private string KeyOf(string topic, string target) => $"{KeyWord} {connector} {topic} {target}";
 }

@@ -111,16 +111,15 @@ internal sealed class FullScan(
         }
     }
 
-    /// <summary>Holds the deletes back if they are too many. <c>connect accept</c> removes the alarm and leaves their count, which tells
-    /// the next scan how many the operator has accepted.</summary>
+    /// <summary>Holds the deletes back if they are too many. The operator's consent covers as many as were held.</summary>
     private bool MayDelete(long rowsBefore)
     {
-        var (position, alarm) = (publisher.Position, KnownLosses.NameOf(KnownLosses.HeldDeletes, $"{_table}"));
-        var (missing, isHeld) = (publisher.Rows.UnseenCount, capture.Progress[alarm] is not null);
+        var (alarm, consent) = (KnownLosses.Of(LossCause.Deletes, $"{_table}"), KnownLosses.AcceptedDeletes[$"{_table}"]);
+        var (position, missing, isHeld) = (publisher.Position, publisher.Rows.UnseenCount, capture.Progress.Has(alarm));
 
         // Rows that were inserted while the deletes waited must not make those look harmless.
         var total = isHeld ? Math.Max(missing, Math.Min(rowsBefore, position.HeldOf)) : Math.Max(missing, rowsBefore);
-        var accepted = isHeld ? 0 : position.Held;
+        var accepted = !isHeld && capture.Progress[consent] ? position.Held : 0;
         var excess = missing - accepted;
         if (excess < HeldDeletesMin || excess * 100 <= (total - accepted) * settings.DeletesMaxPercent)
         {
@@ -128,7 +127,7 @@ internal sealed class FullScan(
             return true;
         }
 
-        publisher.Position = position with { Held = missing, HeldOf = total };
+        (publisher.Position, capture.Progress[consent]) = (position with { Held = missing, HeldOf = total }, false);
         capture.Progress[alarm] = $"{_table} lacks {missing} of its {total} rows, so their deletes wait, in case that is a mistake. "
             + $"To publish them, run {KnownLosses.AcceptCommand(capture.Context.Name, $"{_table}")}, or set deletes-max-percent=100";
         return false;

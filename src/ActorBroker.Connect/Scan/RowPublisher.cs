@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using ActorBroker.Connect.Capture;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -20,7 +21,7 @@ internal sealed class RowPublisher
     public RowPublisher(ChangeCapture capture, ScanSettings settings, HashTopic topic, HashFile file, int number, string name)
     {
         (_capture, _settings, _topic, _name, _nameBytes) = (capture, settings, topic, name, Encoding.UTF8.GetBytes(name));
-        Position = _stored = ScanPosition.Parse(capture.Progress[ScanPosition.Prefix + name]);
+        Position = _stored = capture.Progress[ScanPosition.All[name]];
         Rows = new(file, number, GenerationOf(Position));
     }
 
@@ -40,7 +41,7 @@ internal sealed class RowPublisher
         var (source, progress) = (table.Source, _capture.Progress);
         if (Table is null && Rows.Count != Position.Rows)
         {
-            _capture.Alarms.Raise(source, "hashes",
+            _capture.Alarms.Raise(source, LossCause.Hashes,
                 $"the topic {_topic.Name} has the hashes of {Rows.Count} of its {Position.Rows} rows, so deletes may be missed");
         }
 
@@ -96,7 +97,9 @@ internal sealed class RowPublisher
     public void StorePosition()
     {
         if (Table is not null && Position.Rows != Rows.Count) Position = Position with { Rows = Rows.Count };
-        if (Position != _stored) _capture.Progress[ScanPosition.Prefix + _name] = $"{_stored = Position}";
+        if (Position == _stored) return;
+        _capture.Progress[ScanPosition.All[_name]] = _stored = Position;
+        if (Position.Held == 0) _capture.Progress[KnownLosses.AcceptedDeletes[_name]] = false;
     }
 
     private ChangeOrigin OriginOf(bool isSnapshot) => new(0, 0, isSnapshot ? null : 0, _capture.Clock.GetUtcNow().ToUnixTimeMilliseconds());

@@ -6,14 +6,9 @@ namespace ActorBroker.Connect.Scan;
 /// <param name="LagSeconds">The age of the oldest scan that changes were waiting for.</param>
 internal sealed record ScanHeartbeat(long TimeMs, long LagSeconds)
 {
-    public const string Name = "heartbeat";
-
-    public static ScanHeartbeat? Read(IReadOnlyDictionary<string, string> offsets) =>
-        offsets.TryGetValue(Name, out var text) ? JsonSerializer.Deserialize<ScanHeartbeat>(text, JsonText.Options) : null;
+    public static readonly StateEntry<ScanHeartbeat?> Entry = new("heartbeat", StateJson.Of<ScanHeartbeat>());
 
     /// <summary>Adds the time for which heartbeats are overdue, as while the connector is paused or waits for a lock.</summary>
     public long LagAt(DateTimeOffset now, TimeSpan interval) =>
         LagSeconds + (long)Math.Max(0, (now - DateTimeOffset.FromUnixTimeMilliseconds(TimeMs) - (2 * interval)).TotalSeconds);
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }

@@ -9,10 +9,8 @@ namespace ActorBroker.Connect.Scan;
 /// <param name="Columns">By name.</param>
 internal sealed record ScanLayout(string[] Parts, Dictionary<string, NumberedColumn> Columns, int LastNumber)
 {
-    public const string Prefix = "layout ";
-
-    public static ScanLayout Parse(string? text) =>
-        text is null ? new([], [], 0) : JsonSerializer.Deserialize<ScanLayout>(text, JsonText.Options)!;
+    /// <summary>By table.</summary>
+    public static readonly StateFamily<ScanLayout> All = new("layout ", StateJson.Of(() => new ScanLayout([], [], 0)));
 
     /// <summary>The layout of a table that now has these columns.</summary>
     public ScanLayout With(string[] parts, IEnumerable<ScanColumn> columns)
@@ -29,8 +27,6 @@ internal sealed record ScanLayout(string[] Parts, Dictionary<string, NumberedCol
 
     /// <returns>Null for a new column.</returns>
     public DataKind? KindOf(string column) => Enum.TryParse<DataKind>(Columns.GetValueOrDefault(column)?.Kind, out var kind) ? kind : null;
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }
 
 /// <param name="Kind">The name of its <see cref="DataKind"/>.</param>

@@ -6,10 +6,11 @@ namespace ActorBroker.Connect.Scan;
 /// <summary>What the offsets say about a scanned table, besides its <see cref="SnapshotPosition"/>.</summary>
 internal sealed record ScanPosition
 {
-    public const string Prefix = "scan ";
+    /// <summary>By table.</summary>
+    public static readonly StateFamily<ScanPosition> All = new("scan ", StateJson.Of(() => new ScanPosition()));
 
-    /// <summary>With a table, names the offset that says that the settings no longer select it.</summary>
-    public const string DeselectedPrefix = "deselected ";
+    /// <summary>By table, whether the settings no longer select it.</summary>
+    public static readonly StateFamily<bool> Deselected = new("deselected ", StateFormat.Flag);
 
     /// <summary>The keys that are published. The <see cref="HashTopic"/> must have as many.</summary>
     public long Rows { get; init; }
@@ -34,9 +35,4 @@ internal sealed record ScanPosition
 
     /// <summary>The last request of the <see cref="HashTopic"/> that a scan has followed.</summary>
     public long Request { get; init; }
-
-    public static ScanPosition Parse(string? text) =>
-        text is null ? new() : JsonSerializer.Deserialize<ScanPosition>(text, JsonText.Options)!;
-
-    public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }

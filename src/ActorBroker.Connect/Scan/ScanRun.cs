@@ -8,7 +8,6 @@ namespace ActorBroker.Connect.Scan;
 /// one scan, so a large table delays neither a cursor nor a small table.</summary>
 internal sealed class ScanRun : IAsyncDisposable
 {
-    private const string RequestPrefix = "request ";
     private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(1), SelectionIntervalMin = TimeSpan.FromSeconds(5);
     private readonly ScanContext _context;
     private readonly TableSelection _selection;
@@ -22,7 +21,7 @@ internal sealed class ScanRun : IAsyncDisposable
     public ScanRun(ChangeCapture capture, ScanSettings settings, ScanEngine engine, HashTopic topic)
     {
         (_selection, _topic, _progress) = (new(settings, engine), topic, capture.Progress);
-        _context = new(capture, settings, new(engine), new(capture, _progress[ScanHeartbeat.Name] is not null), RepublishOthers);
+        _context = new(capture, settings, new(engine), new(capture, _progress.Has(ScanHeartbeat.Entry)), RepublishOthers);
     }
 
     private TimeProvider Clock => _context.Clock;
@@ -78,7 +77,7 @@ internal sealed class ScanRun : IAsyncDisposable
 
     private async Task StartAsync(CancellationToken ct)
     {
-        var isFirstStart = _progress[ScanHeartbeat.Name] is null;
+        var isFirstStart = !_progress.Has(ScanHeartbeat.Entry);
         ChangeCapture.ThrowIfEncodingChanged(_context.Capture.Context.Name, Settings, _progress, !isFirstStart);
         await _context.Connection.OpenAsync(ct);
         await SelectAsync(ct);
@@ -87,24 +86,23 @@ internal sealed class ScanRun : IAsyncDisposable
         ScheduleSnapshots(isFirstStart);
 
         // Deselecting a table ends its alarms. Its hashes stay, so it can return without a truncate event.
-        var deselected = _progress.NamesAfter(SnapshotPosition.Prefix).Except(_scanners.Keys).ToList();
-        _progress.Retain(ScanPosition.DeselectedPrefix, deselected);
+        var deselected = _progress.KeysOf(SnapshotPosition.All).Except(_scanners.Keys).ToList();
+        _progress.Retain(ScanPosition.Deselected, deselected);
         foreach (var name in deselected)
         {
-            _progress[ScanPosition.DeselectedPrefix + name] = "true";
-            if (_progress[KnownLosses.NameOf(KnownLosses.HeldDeletes, name)] is not null) ForgetHeldDeletes(name);
+            _progress[ScanPosition.Deselected[name]] = true;
+            if (_progress.Has(KnownLosses.Of(LossCause.Deletes, name))) ForgetHeldDeletes(name);
             var table = new SourceTable(0, "", name);
             if (_context.Capture.Alarms.HasLoss(table)) _progress[table] = _progress[table] with { IsStale = true };
             _context.Capture.Alarms.Clear(table);
         }
     }
 
-    /// <summary>Without their alarm, they would count as accepted.</summary>
+    /// <summary>After a rollback, a count without its alarm would be taken for consent.</summary>
     private void ForgetHeldDeletes(string table)
     {
-        _progress[KnownLosses.NameOf(KnownLosses.HeldDeletes, table)] = null;
-        var position = ScanPosition.Parse(_progress[ScanPosition.Prefix + table]);
-        _progress[ScanPosition.Prefix + table] = $"{position with { Held = 0, HeldOf = 0 }}";
+        _progress[KnownLosses.Of(LossCause.Deletes, table)] = null;
+        _progress[ScanPosition.All[table]] = _progress[ScanPosition.All[table]] with { Held = 0, HeldOf = 0 };
     }
 
     private async Task SelectAsync(CancellationToken ct)
@@ -127,13 +125,10 @@ internal sealed class ScanRun : IAsyncDisposable
         }
     }
 
-    /// <summary>A request stays in the settings, so its token is stored. Tokens from before an offset reset are ignored.</summary>
     private void ScheduleSnapshots(bool isFirstStart)
     {
-        foreach (var (pattern, token) in Settings.SnapshotRequests.Where(each => _progress[RequestPrefix + each.Key] != each.Value))
+        foreach (var pattern in _context.Capture.TakeSnapshotRequests(isFirstStart))
         {
-            _progress[RequestPrefix + pattern] = token;
-            if (isFirstStart) continue;
             TableScanner[] chosen = [.. _scanners.Values.Where(each => TableSelection.Matches(pattern, each.Relation.Name))];
             if (chosen is []) throw new ConnectorException($"{pattern} is not a table that the connector scans");
             foreach (var scanner in chosen)
@@ -205,7 +200,7 @@ internal sealed class ScanRun : IAsyncDisposable
         if (!reportsLag) return _progress.TakeBatch();
         _reportedAt = Clock.GetTimestamp();
         var lag = _scanners.Values.Select(each => each.Lag).DefaultIfEmpty().Max();
-        _progress[ScanHeartbeat.Name] = $"{new ScanHeartbeat(Clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)lag.TotalSeconds)}";
+        _progress[ScanHeartbeat.Entry] = new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)lag.TotalSeconds);
         return _progress.TakeBatch();
     }
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Scan;
 
 /// <summary>Captures tables, views and queries of any SQL database, by comparing their rows with the hashes of what it has
 /// published.</summary>
-internal sealed class ScanSource : SourceConnector, IVerifiable
+internal sealed class ScanSource : DatabaseSource, IVerifiable
 {
     public const string Kind = "scan";
     private readonly ConnectorContext _context;
@@ -24,12 +24,9 @@ internal sealed class ScanSource : SourceConnector, IVerifiable
 
     internal override SchemaEncoding? Schemas { get; }
 
-    internal override bool DeletesMovedRows => true;
-
     private HashTopic Hashes => new(_context.Client, StateTopic!);
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
-        IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var capture = new ScanCapture(_context, _settings, positions);
         using var records = capture.Records;
@@ -37,8 +34,8 @@ internal sealed class ScanSource : SourceConnector, IVerifiable
         await foreach (var batch in run.ReadAsync(ct)) yield return batch;
     }
 
-    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
-        Task.FromResult(ScanHeartbeat.Read(positions) is { } heartbeat
+    protected override Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct) =>
+        Task.FromResult(positions[ScanHeartbeat.Entry] is { } heartbeat
             ? new ConnectorLag(heartbeat.LagAt(_context.Clock.GetUtcNow(), _settings.Heartbeat), "seconds", SourceAlarms.Read(positions))
             : null);
 
@@ -47,7 +44,7 @@ internal sealed class ScanSource : SourceConnector, IVerifiable
     public async IAsyncEnumerable<VerifyResult> VerifyAsync(
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
-        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.ContainsKey(ScanHeartbeat.Name), ct);
+        var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(ScanHeartbeat.Entry), ct);
         var capture = new ScanCapture(_context, _settings, offsets);
         using var records = capture.Records;
         await using var connection = new ScanConnection(_engine);
@@ -57,12 +54,19 @@ internal sealed class ScanSource : SourceConnector, IVerifiable
         }
     }
 
-    internal override IEnumerable<string> TablesIn(IReadOnlyDictionary<string, string> offsets) => ChangeCapture.TablesIn(offsets);
+    /// <summary>Earlier releases stored the consent to held deletes only by ending their alarm.</summary>
+    internal override void Migrate(StateEditor state, StateView old)
+    {
+        foreach (var (table, _) in old.EntriesOf(ScanPosition.All).Where(each => each.Value.Held > 0))
+        {
+            state[KnownLosses.AcceptedDeletes[table]] = !state.Has(KnownLosses.Of(LossCause.Deletes, table));
+        }
+    }
 
     /// <summary>A table is known only by its name. Names in another case are refused as masks, because most databases ignore it.</summary>
     private sealed record ScanCapture : ChangeCapture
     {
-        public ScanCapture(ConnectorContext context, ScanSettings settings, IReadOnlyDictionary<string, string> offsets)
+        public ScanCapture(ConnectorContext context, ScanSettings settings, StateView offsets)
             : base(context, settings, new(context, settings, new ScanDialect()), new(offsets))
         {
         }

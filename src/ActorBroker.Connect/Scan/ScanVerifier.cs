@@ -27,20 +27,20 @@ internal sealed class ScanVerifier(
         return _capture.Records.Tables = [.. _tables.Values.Select(table => table.Source)];
     }
 
-    protected override async Task<(SourceTable Table, Func<IReadOnlyDictionary<string, string>, Task<bool>> IsUnchanged)> AwaitStableAsync(
+    protected override async Task<(SourceTable Table, Func<StateView, Task<bool>> IsUnchanged)> AwaitStableAsync(
         SourceTable table, CancellationToken ct)
     {
         var (relation, offsets) = (_tables[$"{table}"].Relation, await CatchUpAsync(_ => true, ct));
         table = (await DescribeAsync(relation, ct)).Source;
         if (!IsCurrent(offsets)) offsets = await AwaitScanAsync(table, ct);
         if (!IsComplete(table, offsets) && SourceAlarms.Read(offsets) is { } alarm) throw new ConnectorException(alarm);
-        var before = ScanPosition.Parse(offsets.GetValueOrDefault(ScanPosition.Prefix + table));
+        var before = offsets[ScanPosition.All[table]];
         return (table, later => Task.FromResult(IsCurrent(later) && IsSameGeneration(later)));
 
-        bool IsCurrent(IReadOnlyDictionary<string, string> each) => IsComplete(table, each) && PositionOf(table, each).Shape == table.Shape;
+        bool IsCurrent(StateView each) => IsComplete(table, each) && PositionOf(table, each).Shape == table.Shape;
 
-        bool IsSameGeneration(IReadOnlyDictionary<string, string> later) =>
-            ScanPosition.Parse(later.GetValueOrDefault(ScanPosition.Prefix + table)).Truncates == before.Truncates;
+        bool IsSameGeneration(StateView later) =>
+            later[ScanPosition.All[table]].Truncates == before.Truncates;
     }
 
     /// <summary>A scan publishes only what queries see.</summary>
@@ -62,8 +62,8 @@ internal sealed class ScanVerifier(
     }
 
     /// <summary><see cref="TryReadDatabaseAsync"/> has waited for the scan.</summary>
-    protected override Task<ImmutableDictionary<string, string>> CatchUpAsync(
-        Func<ImmutableDictionary<string, string>, bool> isReady, CancellationToken ct) =>
+    protected override Task<StoredState> CatchUpAsync(
+        Func<StoredState, bool> isReady, CancellationToken ct) =>
         Context.AwaitOffsetsAsync(Context.Connector, "catch up", isReady, ct);
 
     private async Task<ScannedTable> DescribeAsync(Relation relation, CancellationToken ct)
@@ -79,12 +79,12 @@ internal sealed class ScanVerifier(
     }
 
     /// <summary>Waits for the end of a scan that begins after now.</summary>
-    private async Task<ImmutableDictionary<string, string>> AwaitScanAsync(SourceTable table, CancellationToken ct)
+    private async Task<StoredState> AwaitScanAsync(SourceTable table, CancellationToken ct)
     {
         await topic.EnsureAsync(ct);
         var request = await topic.RequestScanAsync($"{table}", ct);
         return await Context.AwaitOffsetsAsync(Context.Connector, $"scan {table}",
-            offsets => ScanPosition.Parse(offsets.GetValueOrDefault(ScanPosition.Prefix + table)).Request >= request, ct);
+            offsets => offsets[ScanPosition.All[table]].Request >= request, ct);
     }
 
     private async IAsyncEnumerable<DatabaseRow> RowsAsync(ScannedTable table, [EnumeratorCancellation] CancellationToken ct)

@@ -27,7 +27,7 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
             throw new TableReadException($"{problem}: give each column a name of its own with AS");
         }
 
-        var layout = ScanLayout.Parse(capture.Progress[ScanLayout.Prefix + source]);
+        var layout = capture.Progress[ScanLayout.All[source]];
         all = await engine.AdjustAsync(connection, relation, all, layout, column => settings.IsText(source, column), ct);
         var (primary, leading) = relation.Query is null ? await engine.PrimaryKeyAsync(connection, relation, ct) : ([], null);
         var (key, cursor) = (KeyOf(relation, all, primary), CursorOf(relation, all));
@@ -43,7 +43,7 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
         }
 
         layout = layout.With(relation.Parts, columns);
-        capture.Progress[ScanLayout.Prefix + source] = $"{layout}";
+        capture.Progress[ScanLayout.All[source]] = layout;
         source = source with
         {
             Columns = Array.ConvertAll(columns, each => PublishedAs(source, each, layout.Columns[each.Name].Number, key.Contains(each))),

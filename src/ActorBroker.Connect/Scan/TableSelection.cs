@@ -33,8 +33,8 @@ internal sealed partial class TableSelection
         || MatchesPart(string.Join('.', PartsOf(pattern).Select(part => part.Name)), name);
 
     /// <summary>The tables that the connector has admitted at some time.</summary>
-    public static List<Relation> StoredIn(SourceProgress progress) => progress.NamesAfter(SnapshotPosition.Prefix)
-        .ConvertAll(name => new Relation(name, ScanLayout.Parse(progress[ScanLayout.Prefix + name]).Parts, IsNamed: false));
+    public static List<Relation> StoredIn(SourceProgress progress) => progress.KeysOf(SnapshotPosition.All)
+        .ConvertAll(name => new Relation(name, progress[ScanLayout.All[name]].Parts, IsNamed: false));
 
     /// <param name="stored">The relations that were scanned before. One that is gone stays selected, so that it raises an alarm.</param>
     /// <returns>The relations, and a problem for each pattern that matches none.</returns>

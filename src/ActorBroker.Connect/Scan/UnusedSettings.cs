@@ -9,20 +9,20 @@ namespace ActorBroker.Connect.Scan;
 /// setting is checked only while it is new.</summary>
 internal static class UnusedSettings
 {
-    private const string CheckedOffset = "checked settings";
+    private static readonly StateEntry<string[]> Checked = new("checked settings", StateFormat.ListOf(' '));
 
     /// <param name="tables">By name; null for one that cannot be read, which has a problem of its own.</param>
     public static void Refuse(ScanSettings settings, Dictionary<string, ScannedTable?> tables, SourceProgress progress)
     {
         var checks = Check(settings, tables)
             .Select(each => (Id: Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes(each.Setting))), each.Problem)).ToList();
-        var known = progress[CheckedOffset]?.Split(' ') ?? [];
+        var known = progress[Checked];
         if (checks.Find(each => each.Problem is not null && !known.Contains(each.Id)).Problem is { } problem)
         {
             throw new ConnectorException(problem);
         }
 
-        progress[CheckedOffset] = checks.Count == 0 ? null : string.Join(' ', checks.Select(each => each.Id));
+        progress[Checked] = [.. checks.Select(each => each.Id)];
     }
 
     private static IEnumerable<(string Setting, string? Problem)> Check(ScanSettings settings, Dictionary<string, ScannedTable?> tables)

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Search;
 
 /// <summary>An index or alias during one batch: creates it, extends its mapping, and notices when it was replaced.</summary>
-internal sealed class SearchIndex(SearchServer server, string name, IDictionary<string, string> sinkState, IReadOnlySet<string> masked)
+internal sealed class SearchIndex(SearchServer server, string name, StateEditor sinkState, IReadOnlySet<string> masked)
 {
     private const string MetadataField = DocumentChange.MetadataField;
     private const string MetadataMapping = $$"""
@@ -19,9 +19,9 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
     private const string Alias = "alias";
     private JsonObject _mapping = [];
 
-    public bool WasWritten => sinkState.ContainsKey(StateKey);
+    public bool WasWritten => sinkState.Has(StoredId);
 
-    private string StateKey => SinkReset.IndexPrefix + name;
+    private StateEntry<string?> StoredId => SinkReset.Indexes[name];
 
     public async Task PrepareAsync(CancellationToken ct)
     {
@@ -48,15 +48,15 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
     {
         var found = await server.DescribeAsync(name, ct);
         var id = IdOf(found);
-        if (sinkState.TryGetValue(StateKey, out var known) && id != known && id != Alias)
+        if (sinkState[StoredId] is { } known && id != known && id != Alias)
         {
             throw new ConnectorException(
                 $"the index {name} lacks what was written to it: it was deleted or replaced",
-                new SinkLossException(SinkLoss.Replaced, note => note == StateKey || LastKeys.IsOf(name, note)));
+                new SinkLossException(SinkLoss.Replaced, note => StoredId.Declares(note) || LastKeys.IsOf(name, note)));
         }
 
         if (found is null) return false;
-        sinkState[StateKey] = id!;
+        sinkState[StoredId] = id!;
         var written = found.Select(index => index.Value).MaxBy(index => (bool?)index?["aliases"]?[name]?["is_write_index"] == true);
         _mapping = written?["mappings"] as JsonObject ?? [];
         return true;
@@ -65,7 +65,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
     /// <summary>The index that was written before counts even if it is empty, because it may still have the rows' versions.</summary>
     public async Task<bool> HasRowsAsync(TopicPartition partition, CancellationToken ct) =>
         IdOf(await server.DescribeAsync(name, ct)) is { } id
-        && ((id != Alias && WasWritten && sinkState[StateKey] == id) || await server.HasDocumentsAsync(name, $"{partition}/", ct));
+        && ((id != Alias && WasWritten && sinkState[StoredId] == id) || await server.HasDocumentsAsync(name, $"{partition}/", ct));
 
     /// <summary>Maps the row's new fields.</summary>
     /// <returns>Why the row cannot be indexed, or null.</returns>

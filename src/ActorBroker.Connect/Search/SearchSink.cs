@@ -22,6 +22,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         "_ignored", "_ignored_source", "_doc_count", "_nested_path", "_data_stream_timestamp", "_feature", "_tier", "_tsid",
     ];
 
+    private static readonly StateFamily<string?> TopicsOfTargets = new("target ", StateFormat.Text, StateLifetime.UntilReset),
+        PartitionCounts = new("partitions of ", StateFormat.Text, StateLifetime.UntilReset);
+
     private readonly string _offsetsId;
     private readonly HashSet<string> _masked;
     private readonly BrokerAdmin _admin;
@@ -65,10 +68,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         var places = rows.ToLookup(row => new LastKeys.Place(row.Record.TopicPartition, batch.TargetOf(row.Record).ToLowerInvariant()));
         foreach (var place in places)
         {
-            // Notes is the state that the sink keeps between batches.
-            var index = new SearchIndex(_server, place.Key.Target, batch.Notes, _masked);
+            var index = new SearchIndex(_server, place.Key.Target, batch.State, _masked);
             if (indexes.TryAdd(place.Key.Target, index)) await index.PrepareAsync(ct);
-            await _lastKeys.BeginAsync(batch.Notes, place.Key, id => place.Any(row => Removes(row, id)), ct);
+            await _lastKeys.BeginAsync(batch.State, place.Key, id => place.Any(row => Removes(row, id)), ct);
         }
 
         foreach (var row in rows)
@@ -110,7 +112,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     internal override Task CheckServerAsync(CancellationToken ct) => OpenAsync(ct);
 
     internal override async Task<RowWait?> CheckAsync(
-        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
+        StateEditor sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
         var index = new SearchIndex(_server, target.Key.ToLowerInvariant(), sinkState, _masked);
         if (index.WasWritten) await index.RefreshAsync(ct);
@@ -119,7 +121,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     }
 
     internal override Task<bool> HasRowsAsync(
-        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+        string target, TopicPartition partition, StateEditor earlierState, CancellationToken ct) =>
         new SearchIndex(_server, target.ToLowerInvariant(), earlierState, _masked).HasRowsAsync(partition, ct);
 
     protected override ValueTask CloseAsync()
@@ -137,9 +139,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         foreach (var partition in batch.Starts.Keys)
         {
             var target = batch.Route(partition.Topic);
-            var note = $"target {target}";
-            if (!batch.Notes.TryAdd(note, partition.Topic)) continue;
-            var alike = batch.Notes.Where(each => each.Key != note && each.Key.Equals(note, StringComparison.OrdinalIgnoreCase));
+            if (!batch.State.TryAdd(TopicsOfTargets[target], partition.Topic)) continue;
+            var alike = batch.State.EntriesOf(TopicsOfTargets)
+                .Where(each => each.Key != target && each.Key.Equals(target, StringComparison.OrdinalIgnoreCase));
             foreach (var (_, other) in alike)
             {
                 // The index keeps documents of the topic that is routed away, so the loss of the other one must outlast that.
@@ -153,9 +155,9 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
     /// <summary>The server remembers the version of a deleted document, and ignores a lower one from the key's new partition.</summary>
     private static void ReportMovedKeys(RowChange row, string partitionCount, SinkBatch batch)
     {
-        var note = $"partitions of {row.Record.Topic}";
-        if (batch.Notes.TryAdd(note, partitionCount) || batch.Notes[note] == partitionCount || row.Action != RowAction.Truncate) return;
-        batch.Notes[note] = partitionCount;
+        var note = PartitionCounts[row.Record.Topic];
+        if (batch.State.TryAdd(note, partitionCount) || batch.State[note] == partitionCount || row.Action != RowAction.Truncate) return;
+        batch.State[note] = partitionCount;
         batch.Losses.Add((SinkLoss.Moved, row.Record.TopicPartition,
             "it has more partitions now, and the versions of keys that have moved are not comparable: delete the index"));
     }

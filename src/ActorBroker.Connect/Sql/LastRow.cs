@@ -10,21 +10,18 @@ namespace ActorBroker.Connect.Sql;
 
 /// <summary>Finds damage that stops no write, by the last row that a partition's change events have written: the table was emptied, or a
 /// column was dropped, replaced or overwritten. No check scans the table.</summary>
-internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sinkState, TopicPartition partition, string table)
+internal sealed class LastRow(ISqlTarget target, StateEditor sinkState, TopicPartition partition, string table)
 {
     /// <summary>How much of a value is read for its hash.</summary>
     private const int PrefixLength = 200;
 
-    private readonly string _note = new LastKeys.Place(partition, table).Note;
+    private static readonly PlaceFamily<Entry?> Entries = LastKeys.NotesOf<Entry>();
+    private readonly StateEntry<Entry?> _note = Entries[(partition, table)];
 
     /// <summary>The entry that <see cref="CheckAsync"/> has found up to date.</summary>
     private Entry? _checked;
 
-    private Entry? Stored
-    {
-        get => sinkState.TryGetValue(_note, out var json) ? JsonSerializer.Deserialize<Entry>(json, JsonText.Options) : null;
-        set => sinkState[_note] = JsonSerializer.Serialize(value, JsonText.Options);
-    }
+    private Entry? Stored { get => sinkState[_note]; set => sinkState[_note] = value; }
 
     /// <summary>Looks whether the partition has other rows, if its last one is deleted. No batch waits for that.</summary>
     public async Task FindRowsAsync(TableShape shape, long next, CancellationToken ct)
@@ -63,7 +60,7 @@ internal sealed class LastRow(ISqlTarget target, IDictionary<string, string> sin
         var row = backwards.FirstOrDefault(each => each.Action != RowAction.Delete);
         if (row is null ? Stored is null : row is not { IsDatabaseChange: true, Action: RowAction.Upsert })
         {
-            if (sinkState.ContainsKey(_note)) Stored = null;
+            if (sinkState.Has(_note)) Stored = null;
             return;
         }
 

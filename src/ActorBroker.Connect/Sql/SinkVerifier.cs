@@ -35,7 +35,7 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRow
 
     private async Task<string?> ReadAsync(SinkTarget table, RowComparison comparison, CancellationToken ct)
     {
-        var (topics, sinkState) = (table.Topics, SinkRun.SinkStateOf(_topics.Offsets));
+        var (topics, sinkState) = (table.Topics, new StateEditor(SinkOffsets.NotesOf(_topics.Offsets)));
         var copy =
             new VerifiedTable(table.Name, table.Partitions.ToDictionary(each => each, each => NextOf(_topics.Offsets, each)), comparison);
         if (await target.DescribeAsync(copy.Table, ct) is { } shape)
@@ -72,7 +72,7 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRow
         // Only from here on can the sink add no column.
         copy.Shape = await target.DescribeAsync(copy.Table, ct);
         var stored = await target.QueryAsync($"SELECT origin, next_offset FROM {SqlSink.Positions} WHERE connector = $1", ct, connectorId);
-        var offsets = stored.ToDictionary(row => row[0]!, row => row[1]!);
+        var offsets = new StateView(stored.ToDictionary(row => row[0]!, row => row[1]!));
 
         // Use the higher offset. If the database's offset is behind the cluster's, the database has lost rows, which must count as
         // differences.

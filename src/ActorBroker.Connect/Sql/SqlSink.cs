@@ -67,12 +67,12 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        Dictionary<string, string> sinkState = [];
+        Dictionary<string, string> notes = [];
         await GiveWayAsync(null, () => TransactAsync(
             batch.Task.Count > 1 ? batch.Starts.Keys : null,
-            isShared => WriteAsync(batch, sinkState = batch.Notes.ToDictionary(), isShared, ct),
+            isShared => WriteAsync(batch, new(notes = batch.Notes.ToDictionary()), isShared, ct),
             ct), ct);
-        foreach (var (name, note) in sinkState) batch.Notes[name] = note;
+        foreach (var (name, note) in notes) batch.Notes[name] = note;
     }
 
     internal override async Task CheckServerAsync(CancellationToken ct)
@@ -89,7 +89,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     }
 
     internal override async Task<RowWait?> CheckAsync(
-        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
+        StateEditor sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
         var (table, wait) = (TableOf(target.Key), (RowWait?)null);
         await GiveWayAsync(table, async () =>
@@ -113,7 +113,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     }
 
     internal override async Task<bool> HasRowsAsync(
-        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct)
+        string target, TopicPartition partition, StateEditor earlierState, CancellationToken ct)
     {
         if (await _target.DescribeAsync(TableOf(target), ct) is not { } shape) return false;
 
@@ -134,7 +134,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
     }
 
     private async Task WriteWaitingAsync(
-        string table, IDictionary<string, string> sinkState, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
+        string table, StateEditor sinkState, Func<WaitingWriter, Task> write, bool isShared, CancellationToken ct)
     {
         var stored = (await ReadAsync(WaitingOf(_table = table), ct)).Text;
         var waiting = new WaitingRows(stored);
@@ -195,7 +195,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await _target.RollBackAsync(ct);
     }
 
-    private async Task WriteAsync(SinkBatch batch, Dictionary<string, string> sinkState, bool isShared, CancellationToken ct)
+    private async Task WriteAsync(SinkBatch batch, StateEditor sinkState, bool isShared, CancellationToken ct)
     {
         HashSet<string> tablesWaiting = [];
         foreach (var partition in _rows.Of(batch).GroupBy(row => row.Record.TopicPartition))

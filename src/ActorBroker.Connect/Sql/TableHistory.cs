@@ -8,44 +8,42 @@ namespace ActorBroker.Connect.Sql;
 /// altered or restored.</summary>
 internal sealed class TableHistory
 {
-    private readonly IDictionary<string, string> _sinkState;
+    private static readonly PlaceFamily<long?> Written = SinkState.NotesOfTargets(StateFormat.Number);
+    private static readonly PlaceFamily<string?> Headers = NotesOf("header", StateFormat.Text);
+    private static readonly PlaceFamily<HashSet<string>> KeyColumns = NamesIn("key"), WrittenColumns = NamesIn("columns"),
+        EventFields = NamesIn("fields"), Cleared = NamesIn("cleared");
+
+    private readonly StateEditor _sinkState;
+    private readonly (TopicPartition Partition, string Name) _place;
     private readonly string _table;
-    private readonly string _name;
-    private readonly string _topic;
     private readonly HashSet<string> _eventFields;
 
-    public TableHistory(IDictionary<string, string> sinkState, TopicPartition partition, string table)
+    public TableHistory(StateEditor sinkState, TopicPartition partition, string table)
     {
-        (_sinkState, _table, _name) = (sinkState, table, $"{partition} in {table}");
-        _topic = partition.Topic;
-        (_eventFields, Columns) = (Read("fields"), Read("columns"));
+        (_sinkState, _place, _table) = (sinkState, (partition, table), table);
+        (_eventFields, Columns) = (sinkState[EventFields[_place]], sinkState[WrittenColumns[_place]]);
     }
 
     /// <summary>The columns that have been written.</summary>
     public HashSet<string> Columns { get; }
 
     /// <summary>The last <see cref="ChangeColumns"/> header that gave a column its type.</summary>
-    public string? Header
-    {
-        get => _sinkState.TryGetValue($"header of {_name}", out var json) ? json : null;
-        set => _sinkState[$"header of {_name}"] = value!;
-    }
+    public string? Header { get => _sinkState[Headers[_place]]; set => _sinkState[Headers[_place]] = value; }
 
     /// <param name="next">The partition's offset as the database has it.</param>
     /// <param name="rows">About to be written.</param>
     public void Check(TableShape? shape, long next, RowChange[] rows)
     {
-        if (!_sinkState.TryGetValue(_name, out var written)) return;
-        if (shape is null || next < JsonSerializer.Deserialize<long>(written)
+        if (_sinkState[Written[_place]] is not { } written) return;
+        if (shape is null || next < written
             || (Columns.Count > 0 && !shape.Columns.Contains(SqlTable.Origin)))
         {
             throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
                 + "or the database is a different one or was restored to an earlier state",
-                new SinkLossException(
-                    SinkLoss.Replaced, note => note.EndsWith($" in {_table}", StringComparison.Ordinal) || LastKeys.IsOf(_table, note)));
+                new SinkLossException(SinkLoss.Replaced, IsOfTable));
         }
 
-        if (Read("key") is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
+        if (_sinkState[KeyColumns[_place]] is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
             && !rows.Any(row => row.Key.Count == shape.Key.Length && shape.Key.All(row.Key.ContainsKey)))
         {
             throw new ConnectorException($"the primary key of table {_table} was ({string.Join(", ", key)}), "
@@ -58,7 +56,7 @@ internal sealed class TableHistory
         if (lost.FirstOrDefault() is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + $"add it again, or set {SqlRows.Renames}.{_topic}.{dropped} to its new name, and accept the loss. "
+                + $"add it again, or set {SqlRows.Renames}.{_place.Partition.Topic}.{dropped} to its new name, and accept the loss. "
                 + "The setting pick leaves a field out of all tables",
                 new SinkLossException(SinkLoss.Damaged, note => LastKeys.IsOf(_table, note)));
         }
@@ -66,9 +64,8 @@ internal sealed class TableHistory
 
     /// <summary>Whether the last change event of any of the topic's partitions lacked a field that earlier ones had, as after the source
     /// has dropped its column.</summary>
-    public bool IsCleared(string field) => _sinkState.Any(note => note.Key.StartsWith($"cleared of {_topic}-", StringComparison.Ordinal)
-        && note.Key.EndsWith($" in {_table}", StringComparison.Ordinal)
-        && JsonSerializer.Deserialize<string[]>(note.Value)!.Contains(field));
+    public bool IsCleared(string field) => _sinkState.KeysOf(Cleared).Exists(place =>
+        place.Partition.Topic == _place.Partition.Topic && place.Name == _table && _sinkState[Cleared[place]].Contains(field));
 
     /// <summary>Sets known fields to null if a change event neither has them nor marks them as unchanged, because such an event carries the
     /// whole row.</summary>
@@ -92,10 +89,11 @@ internal sealed class TableHistory
     /// <param name="shape">After the rows were written.</param>
     public void Store(TableShape shape, long next, RowChange[] accepted)
     {
-        _sinkState[_name] = $"{next}";
-        Write("key", shape.Key);
-        Write("columns", Columns.Union(NamesOf(accepted).Where(shape.Columns.Contains)));
-        if (accepted.LastOrDefault(IsFullRow) is { } last) Write("fields", _eventFields.Union(last.Fields.Select(field => field.Key)));
+        _sinkState[Written[_place]] = next;
+        _sinkState[KeyColumns[_place]] = [.. shape.Key];
+        _sinkState[WrittenColumns[_place]] = [.. Columns, .. NamesOf(accepted).Where(shape.Columns.Contains)];
+        if (accepted.LastOrDefault(IsFullRow) is not { } last) return;
+        _sinkState[EventFields[_place]] = [.. _eventFields, .. last.Fields.Select(field => field.Key)];
     }
 
     public static IEnumerable<string> NamesOf(RowChange[] rows) =>
@@ -103,13 +101,18 @@ internal sealed class TableHistory
 
     private static bool IsFullRow(RowChange row) => row is { IsDatabaseChange: true, Action: RowAction.Upsert };
 
-    private void StoreCleared(string[] fields)
+    private static PlaceFamily<T> NotesOf<T>(string what, StateFormat<T> format) =>
+        new($"{what} of ", " in ", format, StateLifetime.UntilReset);
+
+    private static PlaceFamily<HashSet<string>> NamesIn(string what) => NotesOf(what, StateJson.Of<HashSet<string>>(() => []));
+
+    private bool IsOfTable(string note) => LastKeys.IsOf(_table, note) || Names(Written, note) || Names(Headers, note)
+        || new[] { KeyColumns, WrittenColumns, EventFields, Cleared }.Any(family => Names(family, note));
+
+    private bool Names<T>(PlaceFamily<T> family, string note) => family.TryParse(note, out var place) && place.Name == _table;
+
+    private void StoreCleared(HashSet<string> fields)
     {
-        if (fields is not [] || _sinkState.ContainsKey($"cleared of {_name}")) Write("cleared", fields);
+        if (fields.Count > 0 || _sinkState.Has(Cleared[_place])) _sinkState[Cleared[_place]] = fields;
     }
-
-    private HashSet<string> Read(string what) =>
-        _sinkState.TryGetValue($"{what} of {_name}", out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];
-
-    private void Write(string what, IEnumerable<string> names) => _sinkState[$"{what} of {_name}"] = JsonSerializer.Serialize(names);
 }

@@ -10,6 +10,13 @@ namespace ActorBroker.Connect.Stores;
 /// The cluster has a copy of the position. If the store's is behind it, the store has lost writes, and the sink reads them again.</remarks>
 internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkConnector, IVerifiable
 {
+    /// <summary>By target, the result of <see cref="IKeyedStore.PrepareAsync"/>.</summary>
+    public static readonly StateFamily<string?> Targets = new("target ", StateFormat.Text, StateLifetime.UntilReset);
+
+    private static readonly PlaceFamily<long?> Written = SinkState.NotesOfTargets(StateFormat.Number);
+    private static readonly StateFamily<TopicPartition, long?> First =
+        new("first of ", KeyFormat.Partition, StateFormat.Number, StateLifetime.UntilReset);
+
     private readonly LastKeys _lastKeys = new(store, clock);
 
     public override bool KeepsCurrentRows => true;
@@ -26,9 +33,6 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     /// <summary>A commit after each small batch would delay the next one.</summary>
     internal override TimeSpan CommitInterval => TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Names the note with the result of <see cref="IKeyedStore.PrepareAsync"/>.</summary>
-    public static string NoteOf(string target) => $"target {target}";
-
     public override Task OpenAsync(CancellationToken ct) => store.OpenAsync(ct);
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
@@ -41,17 +45,17 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
             var (partition, targets) = (changes.Key, changes.ToLookup(change => change.Target));
             foreach (var target in targets.Select(each => each.Key))
             {
-                batch.Notes[NoteOf(target)] = await store.PrepareAsync(target, Read(batch.Notes, NoteOf(target)), ct);
+                batch.State[Targets[target]] = await store.PrepareAsync(target, batch.State[Targets[target]], ct);
             }
 
-            var writer = await OpenWriterAsync(partition, batch.Notes, ct);
+            var writer = await OpenWriterAsync(partition, batch.State, ct);
             foreach (var target in targets)
             {
                 await _lastKeys.BeginAsync(
-                    batch.Notes, new(partition, target.Key, writer.Next), key => target.Any(change => Removes(change, key)), ct);
+                    batch.State, new(partition, target.Key, writer.Next), key => target.Any(change => Removes(change, key)), ct);
             }
 
-            var marked = DecimalKeys.AreIn(changes.Select(change => change.Row), batch.Notes)
+            var marked = DecimalKeys.AreIn(changes.Select(change => change.Row), batch.State)
                 ? changes.Select(change => change with { Row = change.Row with { HasDecimalKey = true } })
                 : changes;
             var before = writer.Next;
@@ -63,17 +67,17 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
                 _lastKeys.Store(batch, new(partition, target.Key, before), changes.Last().Offset + 1, backwards);
             }
 
-            batch.Notes.TryAdd(FirstNoteOf(partition), $"{changes.First().Offset}");
-            batch.Notes[NoteOf(partition)] = $"{writer.Next}";
+            batch.State.TryAdd(First[partition], changes.First().Offset);
+            batch.State[NoteOf(partition)] = writer.Next;
         }
     }
 
     internal override Task CheckServerAsync(CancellationToken ct) => store.OpenAsync(ct);
 
     internal override async Task<RowWait?> CheckAsync(
-        IDictionary<string, string> sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
+        StateEditor sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct)
     {
-        if (Read(sinkState, NoteOf(target.Key)) is { } known) await store.PrepareAsync(target.Key, known, ct);
+        if (sinkState[Targets[target.Key]] is { } known) await store.PrepareAsync(target.Key, known, ct);
         foreach (var partition in target)
         {
             await _lastKeys.CheckAsync(sinkState, new(partition, target.Key, (await OpenWriterAsync(partition, sinkState, ct)).Next), ct);
@@ -83,21 +87,12 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     }
 
     internal override Task<bool> HasRowsAsync(
-        string target, TopicPartition partition, IDictionary<string, string> earlierState, CancellationToken ct) =>
+        string target, TopicPartition partition, StateEditor earlierState, CancellationToken ct) =>
         store.HasRowsAsync(target, partition, ct);
 
     protected override ValueTask CloseAsync() => store.DisposeAsync();
 
-    /// <summary>The restore of a cluster drops the notes that begin with "PARTITION in".</summary>
-    private static string NoteOf(TopicPartition partition) => $"{partition} in the store";
-
-    private static string FirstNoteOf(TopicPartition partition) => $"first of {partition}";
-
-    private static string? Read(IDictionary<string, string> sinkState, string name) =>
-        sinkState.TryGetValue(name, out var note) ? note : null;
-
-    private static long OffsetIn(IDictionary<string, string> sinkState, string name) =>
-        long.Parse(Read(sinkState, name) ?? "0", CultureInfo.InvariantCulture);
+    private static StateEntry<long?> NoteOf(TopicPartition partition) => Written[(partition, "the store")];
 
     private bool Removes(StoreChange change, string key) =>
         change.Row.Action == RowAction.Truncate || (change.Row.Action == RowAction.Delete && KeyOf(change)?.Key == key);
@@ -116,12 +111,10 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 
     /// <exception cref="RewindException">The store has lost writes.</exception>
     private async Task<PartitionWriter> OpenWriterAsync(
-        TopicPartition partition, IDictionary<string, string> sinkState, CancellationToken ct)
+        TopicPartition partition, StateEditor sinkState, CancellationToken ct)
     {
         var writer = new PartitionWriter(store, partition, await store.ReadPositionAsync(partition, ct));
-        var from = Math.Max(writer.Next, OffsetIn(sinkState, FirstNoteOf(partition)));
-        return from >= OffsetIn(sinkState, NoteOf(partition))
-            ? writer
-            : throw new RewindException(partition, from, new(NoteOf(partition), $"{from}"));
+        var from = Math.Max(writer.Next, sinkState[First[partition]] ?? 0);
+        return from >= (sinkState[NoteOf(partition)] ?? 0) ? writer : throw new RewindException(partition, from, NoteOf(partition));
     }
 }

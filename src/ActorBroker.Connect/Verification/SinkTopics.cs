@@ -22,10 +22,9 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
     private HashSet<string> _existing = [];
 
     /// <summary>The sink's offsets before the comparison.</summary>
-    public ImmutableDictionary<string, string> Offsets { get; private set; } = [];
+    public StoredState Offsets { get; private set; } = StoredState.Empty;
 
-    public static long NextOf(IReadOnlyDictionary<string, string> offsets, TopicPartition partition) =>
-        long.Parse(offsets.GetValueOrDefault($"{partition}", "0"), CultureInfo.InvariantCulture);
+    public static long NextOf(StateView state, TopicPartition partition) => state[SinkState.Next[partition]] ?? 0;
 
     /// <summary>Compares every target, including those whose topics are gone.</summary>
     /// <param name="nameOf">Gives the name that a target has in the sink's store.</param>
@@ -36,11 +35,12 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
         Func<SinkTarget, RowComparison, CancellationToken, Task<string?>> read, [EnumeratorCancellation] CancellationToken ct)
     {
         var current = await CatchUpAsync(ct);
-        var sinkState = SinkRun.SinkStateOf(Offsets);
-        var earlier = Offsets.Keys.Concat(await listWritten(ct)).Select(PartitionOf).OfType<TopicPartition>()
+        var written = (await listWritten(ct)).Select(KeyFormat.ParsePartition).OfType<TopicPartition>();
+        var earlier = Offsets.KeysOf(SinkState.Next).Concat(written)
             .Where(partition => !_existing.Contains(partition.Topic) && common.Reads(partition.Topic));
         var targets = from partition in current.Union(earlier)
-                      from name in SinkInput.RoutesOf(partition, sinkState).DefaultIfEmpty(common.Transforms.Route(partition.Topic))
+                      let routes = Offsets[SinkState.NoteOf(SinkInput.Routes[partition])]
+                      from name in routes.DefaultIfEmpty(common.Transforms.Route(partition.Topic))
                       group partition by nameOf(name) into partitions
                       select new SinkTarget(partitions.Key, [.. partitions.Distinct()]);
         foreach (var target in targets.OrderBy(each => each.Name, StringComparer.Ordinal))
@@ -48,7 +48,7 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
             using var comparison = new RowComparison();
             var result = new VerifyResult(describe(target.Name), $"topic {string.Join(", ", target.Topics)}")
             {
-                Error = target.Partitions.Intersect(current).Max(each => Offsets.GetValueOrDefault(SinkStops.NameOf(each)))
+                Error = target.Partitions.Intersect(current).Max(each => Offsets[SinkState.Stops[each]])
                     ?? await read(target, comparison, ct),
             };
             foreach (var topic in target.Topics) comparison.SourceLostRecords |= await context.HasLostRecordsAsync(topic, ct);
@@ -58,8 +58,8 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
     }
 
     /// <summary>Whether a row came from a topic that this sink has never read. Sinks may share a target.</summary>
-    public bool IsOfOtherSink(string? origin) => origin is not null && !Offsets.ContainsKey(origin)
-        && PartitionOf(origin) is { Topic: var topic } && _existing.Contains(topic) && !common.Reads(topic);
+    public bool IsOfOtherSink(string? origin) => origin is not null && KeyFormat.ParsePartition(origin) is { Topic: var topic } partition
+        && !Offsets.Has(SinkState.Next[partition]) && _existing.Contains(topic) && !common.Reads(topic);
 
     /// <summary>Reads the topics to their ends, and keeps the records whose target is wanted.</summary>
     public async IAsyncEnumerable<SinkBatch> ReadAsync(
@@ -91,12 +91,6 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
         }
     }
 
-    private static TopicPartition? PartitionOf(string name) => name.LastIndexOf('-') is > 0 and var dash
-        && !name.Contains(' ', StringComparison.Ordinal)
-        && int.TryParse(name.AsSpan(dash + 1), CultureInfo.InvariantCulture, out var number)
-            ? new TopicPartition(name[..dash], number)
-            : null;
-
     /// <summary>Waits until the sink has written the records that exist now, except in the partitions that it has stopped.</summary>
     private async Task<TopicPartition[]> CatchUpAsync(CancellationToken ct)
     {
@@ -108,7 +102,7 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
         }
 
         Offsets = await context.AwaitOffsetsAsync(context.Connector, "catch up", stored =>
-            ends.All(end => NextOf(stored, end.Key) >= end.Value || stored.ContainsKey(SinkStops.NameOf(end.Key))), ct);
+            ends.All(end => NextOf(stored, end.Key) >= end.Value || stored.Has(SinkState.Stops[end.Key])), ct);
         return [.. ends.Keys];
     }
 }

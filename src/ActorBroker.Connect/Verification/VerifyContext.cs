@@ -50,12 +50,12 @@ internal sealed record VerifyContext(WorkerContext Worker, ConnectorDescription 
     /// <summary>Waits until a connector's offsets meet a condition.</summary>
     /// <param name="what">Completes "waiting for the connector to".</param>
     /// <exception cref="ConnectorException">The connector is paused, was changed, or keeps failing.</exception>
-    public async Task<ImmutableDictionary<string, string>> AwaitOffsetsAsync(
-        ConnectorDescription connector, string what, Func<ImmutableDictionary<string, string>, bool> isReached, CancellationToken ct)
+    public async Task<StoredState> AwaitOffsetsAsync(
+        ConnectorDescription connector, string what, Func<StoredState, bool> isReached, CancellationToken ct)
     {
         for (var (pause, healthyAt) = (PollMin, Clock.GetTimestamp()); ; pause = pause * 2 < PollMax ? pause * 2 : PollMax)
         {
-            var offsets = await Worker.Catalog.ReadPositionsAsync(connector, ct: ct);
+            var offsets = await Worker.Catalog.ReadStateAsync(connector, ct: ct);
             if (isReached(offsets)) return offsets;
             await ReportAsync($"waiting for {connector.Name} to {what}", ct);
             await Task.Delay(pause, Clock, ct);

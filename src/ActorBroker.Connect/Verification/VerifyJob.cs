@@ -10,8 +10,13 @@ namespace ActorBroker.Connect.Verification;
 internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
 {
     public const string Kind = "verify", ConnectorSetting = "connector", KeysSetting = "keys";
-    public const string StepOffset = "step", ResultOffset = "result ", ErrorOffset = "error", DoneOffset = "done";
     public const int KeysMax = 1000;
+
+    public static readonly StateEntry<string?> Step = new("step", StateFormat.Text), Error = new("error", StateFormat.Text);
+    public static readonly StateEntry<bool> IsDone = new("done", StateFormat.Flag);
+
+    /// <summary>Each <see cref="VerifyResult"/> as JSON, by its number. The command prints the fields of later releases too.</summary>
+    public static readonly StateFamily<string?> Results = new("result ", StateFormat.Text);
 
     /// <summary>After this time, a job whose command was killed deletes itself.</summary>
     private static readonly TimeSpan ResultLifetime = TimeSpan.FromMinutes(10);
@@ -45,12 +50,11 @@ internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
 
     public override async Task RunAsync(ConnectorTransactions log, CancellationToken ct)
     {
-        if (!log.Positions.ContainsKey(DoneOffset))
+        if (!log.State[IsDone])
         {
             // A job that another worker began starts over.
-            await log.CommitAsync([], [], log.Positions.ToDictionary(each => each.Key, string? (_) => null), 0, ct);
-            Dictionary<string, string?> end = new() { [ErrorOffset] = await ErrorAsync(), [DoneOffset] = "true" };
-            await log.CommitAsync([], [], end, 0, ct);
+            await log.CommitAsync([], [], StateChanges.Deleting(log.State), 0, ct);
+            await log.CommitAsync([], [], new() { [Error] = await ErrorAsync(), [IsDone] = true }, 0, ct);
         }
 
         await Task.Delay(ResultLifetime, context.Clock, ct);
@@ -69,8 +73,8 @@ internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
             try
             {
                 await VerifyAsync(
-                    new(Worker, connector, (step, _) => StoreAsync(StepOffset, step)) { KeysMax = _keys },
-                    result => StoreAsync($"{ResultOffset}{count++:D6}", JsonSerializer.Serialize(result, JsonText.Options)),
+                    new(Worker, connector, (step, _) => StoreAsync(Step, step)) { KeysMax = _keys },
+                    result => StoreAsync(Results[$"{count++:D6}"], JsonSerializer.Serialize(result, JsonText.Options)),
                     ct);
                 return null;
             }
@@ -80,11 +84,11 @@ internal sealed class VerifyJob(ConnectorContext context) : SelfRunningConnector
             }
         }
 
-        Task StoreAsync(string name, string value) => log.CommitAsync([], [], new Dictionary<string, string?> { [name] = value }, 0, ct);
+        Task StoreAsync(StateEntry<string?> entry, string value) => log.CommitAsync([], [], new() { [entry] = value }, 0, ct);
     }
 
-    public override Task<LagMeasured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct) =>
-        Task.FromResult(new LagMeasured(null, positions));
+    public override Task<LagMeasured> MeasureAsync(StoredState state, CancellationToken ct) =>
+        Task.FromResult(new LagMeasured(null, state));
 
     public override Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
 

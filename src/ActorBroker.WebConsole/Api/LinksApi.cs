@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
+using ActorBroker.Messages.Connectors;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Metrics;
 
@@ -52,7 +53,7 @@ internal static class LinksApi
         var omissions = status.Where(entry => entry.Value.StartsWith(ClusterLink.NotCopied, StringComparison.Ordinal));
         return new(
             connector,
-            DateTimeOffset.TryParse(status.GetValueOrDefault("updated"), CultureInfo.InvariantCulture, out var updated) ? updated : null,
+            DateTimeOffset.TryParse(new StateView(status)[LinkEntries.Updated], CultureInfo.InvariantCulture, out var at) ? at : null,
             topics.CountBy(each => each.State).ToDictionary(),
             call.PageOf(listed, each => each),
             [.. omissions.Select(entry => $"{entry.Key} is {entry.Value}").Order(StringComparer.Ordinal).Take(OmissionsMax)]);

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Messages.Connectors;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
@@ -34,21 +35,14 @@ internal static class TablesApi
             return new(
                 isEnabled,
                 ConnectorsApi.StatusOf(call, writer, await catalog.ReadStatusesAsync(call.Ct)),
-                VersionOf(await catalog.ReadPositionsAsync(writer, ct: call.Ct)),
+                VersionOf(await catalog.ReadStateAsync(writer, ct: call.Ct)),
                 call.Caller.MayRead(deadLetters) ? call.Image.Topic(deadLetters)?.Name : null);
         }
 
         return new(isEnabled);
     }
 
-    private static TableVersionView? VersionOf(IReadOnlyDictionary<string, string> entries)
-    {
-        return Text(TableNames.MetadataEntry) is not { } metadata ? null : new(
-            metadata, Number(TableNames.CommittedEntry), Text(TableNames.ModeEntry), Text(TableNames.PartitioningEntry),
-            Number(TableNames.RowsEntry), Number(TableNames.FilesEntry), Number(TableNames.BytesEntry));
-
-        string? Text(string key) => entries.GetValueOrDefault(key);
-
-        long? Number(string key) => long.TryParse(Text(key), CultureInfo.InvariantCulture, out var number) ? number : null;
-    }
+    private static TableVersionView? VersionOf(StateView state) => state[TableWriterState.Metadata] is not { } metadata ? null : new(
+        metadata, state[TableWriterState.CommittedAtMs], state[TableWriterState.Mode], state[TableWriterState.Partitioning],
+        state[TableWriterState.Rows], state[TableWriterState.Files], state[TableWriterState.Bytes]);
 }

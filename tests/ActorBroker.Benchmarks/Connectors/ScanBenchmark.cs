@@ -105,7 +105,7 @@ internal sealed class ScanBenchmark(CdcDatabase database, BrokerClient client, i
         consumer.Assign([new TopicPartitionStart(new(offsets.Name, 0), Start.Earliest)]);
         await foreach (var record in consumer)
         {
-            var at = ScanPosition.Parse(record.Key == ScanPosition.Prefix + Table ? record.Value : null);
+            var at = ScanPosition.All[Table].Format.Read(ScanPosition.All[Table].Declares(record.Key) ? record.Value : null);
             if (at.Request < request) continue;
             if (at.Rows != rows) throw new InvalidOperationException($"the scan has ended with {at.Rows} of {rows} rows");
             times.Add(watch.Elapsed);

@@ -31,5 +31,5 @@ public sealed class LinkReportTests
     }
 
     private static LinkReport Report(string entry) =>
-        new(Worker: null, new Dictionary<string, string> { [$"{TopicProgress.KeyPrefix}orders"] = entry, ["updated"] = $"{Updated:u}" });
+        new(Worker: null, new Dictionary<string, string> { ["topic orders"] = entry, ["updated"] = $"{Updated:u}" });
 }

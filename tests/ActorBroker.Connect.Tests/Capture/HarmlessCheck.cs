@@ -17,8 +17,8 @@ internal sealed class HarmlessCheck(ConnectHarness harness, ConnectorDescription
         foreach (var connector in connectors)
         {
             var offsets = await harness.Catalog.ReadPositionsAsync(connector);
-            var alarm = SourceAlarms.Read(offsets) ?? KnownLosses.AlarmOf(connector.Name, offsets)
-                ?? offsets.GetValueOrDefault(TableRun.AlarmEntry) ?? statuses.GetValueOrDefault(connector.Name)?.Lag?.Alarm;
+            var alarm = SourceAlarms.Read(new(offsets)) ?? KnownLosses.AlarmOf(connector.Name, new(offsets))
+                ?? offsets.GetValueOrDefault(TableWriterState.Alarm.Name) ?? statuses.GetValueOrDefault(connector.Name)?.Lag?.Alarm;
             Assert.True(alarm is null, $"a needless alarm of {connector.Name}: {alarm}");
         }
     }

@@ -15,7 +15,7 @@ internal sealed class HiddenColumnModel(int seed, bool hasIds, string rule, bool
     private readonly HashSet<string> _excluded = ["s.out"], _captured = [];
     private readonly HashSet<int> _secrets = [];
     private readonly List<string> _steps = [];
-    private SourceProgress _progress = new(new Dictionary<string, string>());
+    private SourceProgress _progress = new(StoredState.Empty);
     private KnownTables _known = null!;
     private HiddenColumns _columns = null!;
     private string _lineage = "first", _confirmation = "checked-columns=";
@@ -162,7 +162,7 @@ internal sealed class HiddenColumnModel(int seed, bool hasIds, string rule, bool
 
         var given = new ConnectorSettings(ConnectHarness.Settings("tables=*", rule, _confirmation), Options);
         var (settings, rules) = (new CaptureSettings(given, ""), new FieldRules(given));
-        _progress = new(_offsets);
+        _progress = new(new(_offsets));
         _known = new(_lineage, _progress, hasIds);
         _columns = new(rules, settings, _progress, _known, new(rules, settings, _progress, ignoresCase: false));
     }

@@ -36,7 +36,7 @@ public sealed class KnownTablesTests
     }
 
     private static KnownTables Open(string lineage, string offset, string stamp) =>
-        new(lineage, new(new Dictionary<string, string> { [$"lasting columns {Cards}"] = offset }), hasIds: false)
+        new(lineage, new(StoredState.Empty.With(new StateChanges { [$"lasting columns {Cards}"] = offset })), hasIds: false)
         {
             Stamps = { [$"{Cards}"] = stamp },
         };

@@ -151,11 +151,11 @@ internal sealed class ModelRun(
         {
             var problems = results.SelectMany(result => result.Keys, (_, key) => key.Problem);
             Assert.True(problems.All(problem => problem.StartsWith("differs", StringComparison.Ordinal)), Describe(results));
-            var losses = KnownLosses.AlarmOf(_name, await _harness.Catalog.ReadPositionsAsync(_source, ct: ct));
+            var losses = KnownLosses.AlarmOf(_name, await _harness.Catalog.ReadStateAsync(_source, ct: ct));
             if (losses?.Contains("became a dead letter", StringComparison.Ordinal) != true)
             {
                 _log.Add($"-- expecting an alarm for {Describe(results)}");
-                await AwaitOffsetAsync(TableRun.AlarmEntry, value => value is not null, _table);
+                await AwaitOffsetAsync(TableWriterState.Alarm.Name, value => value is not null, _table);
             }
 
             await model.ReplaceOddValuesAsync();

@@ -83,7 +83,7 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         await _source.Client.Admin.EnsureTopicAsync(new NewTopic("audit", 3));
         await _source.Client.Admin.EnsureTopicAsync(new NewTopic("auditors", 1));
         var settings = new MirrorSettings(_target.Context("audit", $"from={_source.Node.Bootstrap}", "topics=audit*"));
-        var positions = new MirrorOffsets(new Dictionary<string, string>());
+        var positions = new MirrorOffsets(StoredState.Empty);
 
         var mirrored = await new TopicMirror(_source.Client.Admin, target, settings, positions).AlignAsync(default);
 
@@ -95,7 +95,7 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
     public async Task Unknown_setting_raises_an_alarm_and_a_setting_of_the_target_is_kept()
     {
         await _target.Client.Admin.EnsureTopicAsync(new NewTopic("odd", 1, Configs: ConnectHarness.Settings("retention.ms=-1")));
-        var positions = new MirrorOffsets(new Dictionary<string, string>());
+        var positions = new MirrorOffsets(StoredState.Empty);
         var settings = new SettingsMirror(_target.Client.Admin, positions);
         settings.Begin("odd", isFollowed: true);
         await settings.SyncAsync(
@@ -168,7 +168,7 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         await _source.Client.Admin.DeleteRecordsAsync(name, new(hasHole ? 2 : 0));
         var batches = new PartitionBatches(_source.Client.Admin, name);
         var partition = new MirroredPartition(batches, batches, null!, null!) { TombstoneRetentionMs = 60_000 };
-        var positions = new MirrorOffsets(new Dictionary<string, string> { [$"{name}"] = "1" });
+        var positions = new MirrorOffsets(StoredState.Empty.With(MirrorOffsets.Next[name], 1));
         await new TombstoneLossDetector(positions, new FixedClock(0)).FollowAsync(partition, new(1), default);
 
         await new TombstoneLossDetector(positions, new FixedClock(pauseSeconds)).FollowAsync(partition, new(2), default);

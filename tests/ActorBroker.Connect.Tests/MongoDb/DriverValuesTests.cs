@@ -50,7 +50,7 @@ public sealed class DriverValuesTests
     private static (string?[] Row, string?[] Originals) Read(string setting, BsonValue stored, BsonValue decoded)
     {
         var settings = new MongoSettings(new(ConnectHarness.Settings("tables=t", setting), new ConnectOptions()), "db");
-        var layout = new CollectionLayout(settings, new(1, "db", "t"), "t", null);
+        var layout = new CollectionLayout(settings, new(1, "db", "t"), "t", StoredState.Empty);
         layout.Fit(DocumentOf(stored));
         layout.Fit(DocumentOf(decoded));
         var row = layout.RowOf(DocumentOf(decoded))!;

@@ -100,7 +100,7 @@ public sealed class MongoLossTests(StoreServers servers, SharedHarness shared) :
 
         var catalog = shared.Harness.Catalog;
         var offsets = await catalog.ReadPositionsAsync((await catalog.ListAsync())[_connector!.Name], waitsForTransactions: true);
-        Assert.Equal(StreamPosition.TimeOf(session.OperationTime), StreamPosition.Read(offsets)!.LastEvent);
+        Assert.Equal(StreamPosition.TimeOf(session.OperationTime), new StateView(offsets)[StreamPosition.Entry]!.LastEvent);
     }
 
     [SkippableTheory]

@@ -99,7 +99,7 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
 
         await foreach (var batch in source.ReadAsync(new Dictionary<string, string>(), default))
         {
-            if (batch.Positions.TryGetValue($"snapshot {Name}.t", out var at) && SnapshotPosition.Parse(at).IsDone) return;
+            if (StoredState.Empty.With(batch.Changes)[SnapshotPosition.All[$"{Name}.t"]].IsDone) return;
             Assert.InRange(next, 5, 20);
             await _database.Of("t").WithWriteConcern(WriteConcern.WMajority).InsertOneAsync(new("_id", next++));
         }
@@ -360,10 +360,10 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
         await VerifyAsync(1);
         await _harness.PauseAsync(connector);
         var offsets = await _harness.Catalog.ReadPositionsAsync(connector, waitsForTransactions: true);
-        var position = StreamPosition.Read(offsets)!;
+        var position = new StateView(offsets)[StreamPosition.Entry]!;
 
         // The offsets as they would be if they came from a server with another history.
-        var lostEvent = offsets.SetItem(StreamPosition.Name, $"{position with { LastEvent = position.Through + 1000 }}");
+        var lostEvent = new StoredState(offsets).With(StreamPosition.Entry, position with { LastEvent = position.Through + 1000 }).Texts;
         foreach (var changed in (IReadOnlyDictionary<string, string>[])[lostEvent, offsets.SetItem($"uuid {Name}.t", "00")])
         {
             await using var source = new MongoSource(_harness.Context(Name, $"from={servers.Mongo.UrlOf(Name)}", "tables=t"));

@@ -43,7 +43,7 @@ public sealed class MySqlExactlyOnceTests(MySqlServers servers, SharedHarness sh
 
         Assert.Equal(["a 2", "a 18446744073709551614", "a 18446744073709551615", "B 1", "c'\\ 0", "é 0"], rows);
         Assert.Equal(Enumerable.Range(0, 50_001).Select(n => $"x {n}"), changes);
-        Assert.DoesNotContain(offsets.Keys, KnownLosses.IsLoss);
+        Assert.DoesNotContain(offsets.Keys, KnownLosses.All.Declares);
 
         async Task<List<string>> ReadAsync(int count)
         {
@@ -69,7 +69,7 @@ public sealed class MySqlExactlyOnceTests(MySqlServers servers, SharedHarness sh
             return keys;
         }
 
-        bool SnapshotIsDone() => SnapshotPosition.Parse(offsets[$"snapshot {capture.Name}.t"]).IsDone;
+        bool SnapshotIsDone() => new StateView(offsets)[SnapshotPosition.All[$"{capture.Name}.t"]].IsDone;
     }
 
     [SkippableTheory]

@@ -48,9 +48,8 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
     {
         await PutAsync(settings);
         await Connect.StatusAsync(Connector, status => status.State == ConnectorState.Running);
-        await Eventually.TrueAsync(async () => (await Connect.Catalog.ReadPositionsAsync(Connector)).All(each =>
-            !each.Key.StartsWith("snapshot ", StringComparison.Ordinal)
-            || SnapshotPosition.Parse(each.Value) is not { IsDone: false, Id: > 0 }));
+        await Eventually.TrueAsync(async () => (await Connect.Catalog.ReadStateAsync(Connector)).EntriesOf(SnapshotPosition.All)
+            .All(each => each.Value is not { IsDone: false, Id: > 0 }));
     }
 
     public async Task PauseAsync() => Connector = await Connect.PauseAsync(Connector);

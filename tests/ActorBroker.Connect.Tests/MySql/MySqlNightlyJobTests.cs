@@ -62,8 +62,8 @@ public sealed class MySqlNightlyJobTests(MySqlServers servers, SharedHarness sha
         await capture.RunAsync("INSERT INTO staging VALUES (2, 'b'); RENAME TABLE items TO old, staging TO items; DROP TABLE old");
         await source.StartAsync();
 
-        await source.ReadUntilAsync(() => source.ChangesOf("items").Count() == 3 || source.Offsets.Keys.Any(KnownLosses.IsLoss));
-        Assert.DoesNotContain(source.Offsets.Keys, KnownLosses.IsLoss);
+        await source.ReadUntilAsync(() => source.ChangesOf("items").Count() == 3 || source.Offsets.Keys.Any(KnownLosses.All.Declares));
+        Assert.DoesNotContain(source.Offsets.Keys, KnownLosses.All.Declares);
     }
 
     [SkippableTheory, MemberData(nameof(Kinds))]
@@ -76,7 +76,7 @@ public sealed class MySqlNightlyJobTests(MySqlServers servers, SharedHarness sha
             ALTER TABLE t ADD PARTITION (PARTITION e VALUES LESS THAN (50)); ALTER TABLE t DROP PARTITION e
             """);
         await capture.VerifyAsync(4);
-        Assert.DoesNotContain((await capture.Connect.Catalog.ReadPositionsAsync(capture.Connector)).Keys, KnownLosses.IsLoss);
+        Assert.DoesNotContain((await capture.Connect.Catalog.ReadPositionsAsync(capture.Connector)).Keys, KnownLosses.All.Declares);
 
         await capture.RunAsync("""
             INSERT INTO t VALUES (21); ALTER TABLE t DROP PARTITION c; ALTER TABLE t ADD PARTITION (PARTITION c VALUES LESS THAN (30))
@@ -102,7 +102,7 @@ public sealed class MySqlNightlyJobTests(MySqlServers servers, SharedHarness sha
         await capture.StartAsync();
 
         await capture.VerifyAsync(2);
-        Assert.DoesNotContain((await capture.Connect.Catalog.ReadPositionsAsync(capture.Connector)).Keys, KnownLosses.IsLoss);
+        Assert.DoesNotContain((await capture.Connect.Catalog.ReadPositionsAsync(capture.Connector)).Keys, KnownLosses.All.Declares);
         await capture.RunAsync(
             "ALTER TABLE t ADD PARTITION (PARTITION rest VALUES LESS THAN (MAXVALUE)); ALTER TABLE t DROP PARTITION before2022");
         await capture.ExpectAlarmAsync("a partition of");

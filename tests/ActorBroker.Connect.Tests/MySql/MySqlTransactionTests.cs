@@ -140,10 +140,10 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
         await capture.PauseAsync();
         var gtid = await capture.RunAsync("BEGIN; CREATE TEMPORARY TABLE a (i int); DELETE FROM items; ROLLBACK; SELECT @@last_gtid");
         var (catalog, table) = (capture.Connect.Catalog, $"{capture.Name}.items");
-        var position = BinlogPosition.Read(await catalog.ReadPositionsAsync(capture.Connector))!;
+        var position = (await catalog.ReadStateAsync(capture.Connector))[BinlogPosition.Entry]!;
         position.Partial[gtid] = new() { [table] = 1 };
         var offsets = catalog.PositionsOf(capture.Connector);
-        await offsets.WriteAsync(BinlogPosition.Name, JsonSerializer.Serialize(position, JsonSerializerOptions.Web), default);
+        await offsets.WriteAsync(BinlogPosition.Entry.Name, JsonSerializer.Serialize(position, JsonSerializerOptions.Web), default);
         await offsets.WriteAsync($"alarm cascade {table}", "it has a foreign key", default);
 
         await capture.StartAsync();

@@ -15,7 +15,7 @@ internal sealed class SteppedSource(MySqlHarness capture, params string[] settin
 
     public List<JsonNode> Changes { get; } = [];
 
-    public bool IsDone(string table) => SnapshotPosition.Parse(Offsets.GetValueOrDefault($"snapshot {capture.Name}.{table}")).IsDone;
+    public bool IsDone(string table) => new StateView(Offsets)[SnapshotPosition.All[$"{capture.Name}.{table}"]].IsDone;
 
     public IEnumerable<JsonNode> ChangesOf(string table) => Changes.Where(change => $"{change["source"]!["table"]}" == table);
 

@@ -38,7 +38,7 @@ public sealed class VerifiedRowsTests(PostgresServer server, SharedHarness share
         var settings = new SourceSettings(connector);
         await using var database = new Database(settings.Address);
         using var records = new ChangeRecords(connector, settings, new PostgresDialect("db", hasTextDomains: false));
-        var capture = new ChangeCapture(connector, settings, records, new(new Dictionary<string, string>()));
+        var capture = new ChangeCapture(connector, settings, records, new(StoredState.Empty));
         var table = (await new TableSelection(database, settings).FindAsync("t", default))[0];
         table = await table.DescribeAsync(database, "none", new(database, settings), default);
         var type = table.Columns[1].Type;

@@ -99,8 +99,8 @@ public sealed class KnownLossTests : IAsyncLifetime
     }
 
     private async Task<IEnumerable<string>> LossesAsync() =>
-        (await _harness.Catalog.ReadPositionsAsync((await _harness.Catalog.ListAsync())["cdc"], waitsForTransactions: true)).Keys
-        .Where(KnownLosses.IsLoss).Select(KnownLosses.SubjectOf).Order();
+        (await _harness.Catalog.ReadStateAsync((await _harness.Catalog.ListAsync())["cdc"], waitsForTransactions: true))
+        .KeysOf(KnownLosses.All).Select(loss => loss.Subject).Order();
 
     private sealed class Source(KnownLossTests test, string? address) : SourceConnector
     {
@@ -110,7 +110,7 @@ public sealed class KnownLossTests : IAsyncLifetime
             IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
         {
             await MeasureAsync(positions, ct);
-            var (first, second) = (KnownLosses.NameOf("test", "t"), KnownLosses.NameOf("test", "u"));
+            var (first, second) = (KnownLosses.All[new("test", "t")].Name, KnownLosses.All[new("test", "u")].Name);
             yield return positions.Count > 0 ? new()
                 : new() { Positions = { ["at"] = "1", [first] = "t differs", [second] = "u differs" } };
             await new TaskCompletionSource().Task.WaitAsync(ct);

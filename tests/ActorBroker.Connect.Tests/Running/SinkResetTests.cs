@@ -22,7 +22,7 @@ public sealed class SinkResetTests(SharedHarness shared) : IClassFixture<SharedH
         await ResetAsync(ConnectorGoal.Run, tasks);
         var running = (await Harness.Catalog.ListAsync())[_name];
         await Eventually.GetAsync(
-            () => Harness.Catalog.ReadPositionsAsync(running), offsets => offsets.Keys.Any(KnownLosses.IsLoss), ConnectHarness.TimeLimit);
+            () => Harness.Catalog.ReadStateAsync(running), state => state.KeysOf(KnownLosses.All) is not [], ConnectHarness.TimeLimit);
         await sink.RunAsync("pause");
         await using (var file = new SqliteTarget($"{Harness.Folder}/{_name}.db")) await file.QueryAsync($"DELETE FROM {_name}", default);
         await ResetAsync(ConnectorGoal.Run);

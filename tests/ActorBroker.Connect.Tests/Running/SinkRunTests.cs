@@ -47,14 +47,14 @@ public sealed class SinkRunTests(SharedHarness shared) : IClassFixture<SharedHar
     {
         using var meter = new ConnectorMeter();
         await using ConnectorTransactions old = Log(new(1, 2)), successor = Log(new(0, 3));
-        await old.TakeOverAsync(default);
-        await old.CommitAsync([], [], new Dictionary<string, string?> { ["tasks"] = "2" }, 0, default);
+        await old.TakeOverAsync((_, _) => { }, default);
+        await old.CommitAsync([], [], new() { ["tasks"] = "2" }, 0, default);
 
-        await successor.TakeOverAsync(default);
+        await successor.TakeOverAsync((_, _) => { }, default);
         await successor.FenceOtherTasksAsync(default);
 
         await Assert.ThrowsAnyAsync<BrokerException>(
-            () => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "1" }, 0, default));
+            () => old.CommitAsync([], [], new() { ["at"] = "1" }, 0, default));
 
         ConnectorTransactions Log(ConnectorTask task) => new(
             new(Harness.Client, Harness.Catalog, Harness.Options, meter), new("fenced", "sql", ConnectHarness.Settings()),

@@ -117,14 +117,14 @@ public sealed class WorkerTests
         await using var harness = await StartAsync();
         await using var old = Log();
         await using var successor = Log();
-        await old.TakeOverAsync(default);
-        await old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "1" }, 0, default);
+        await old.TakeOverAsync((_, _) => { }, default);
+        await old.CommitAsync([], [], new() { ["at"] = "1" }, 0, default);
 
-        await successor.TakeOverAsync(default);
+        await successor.TakeOverAsync((_, _) => { }, default);
 
         await Assert.ThrowsAnyAsync<BrokerException>(
-            () => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
-        Assert.Equal("1", successor.Positions["at"]);
+            () => old.CommitAsync([], [], new() { ["at"] = "2" }, 0, default));
+        Assert.Equal("1", successor.State.Texts["at"]);
 
         ConnectorTransactions Log() =>
             new(new(harness.Client, harness.Catalog, harness.Options, meter), new("one", "numbers", ConnectHarness.Settings()),

@@ -47,8 +47,7 @@ internal sealed class ScanConnector(ConnectHarness harness, string name)
     public async Task<IReadOnlyDictionary<string, string>> OffsetsAsync() =>
         await harness.Catalog.ReadPositionsAsync((await harness.Catalog.ListAsync())[name]);
 
-    public async Task<ScanPosition> PositionAsync(string table) =>
-        ScanPosition.Parse((await OffsetsAsync()).GetValueOrDefault(ScanPosition.Prefix + table));
+    public async Task<ScanPosition> PositionAsync(string table) => new StateView(await OffsetsAsync())[ScanPosition.All[table]];
 
     /// <returns>The events of a table, each as its operation and its row, or its key for a delete. Tombstones are left out.</returns>
     public async Task<List<string>> EventsAsync(string table, int countMin = 0) =>

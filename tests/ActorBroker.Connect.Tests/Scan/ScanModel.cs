@@ -202,7 +202,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
     private async Task CheckAsync()
     {
         await _scan.ScanAsync(Tables);
-        foreach (var table in (await _scan.OffsetsAsync()).Keys.Where(KnownLosses.IsHeld).Select(KnownLosses.SubjectOf))
+        foreach (var (_, table) in new StateView(await _scan.OffsetsAsync()).KeysOf(KnownLosses.All).Where(loss => loss.HoldsDeletes))
         {
             _history.Add($"accept {table}");
             await _scan.Operator.FollowAsync($"{table} lacks");
@@ -210,7 +210,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
         }
 
         var offsets = await _scan.OffsetsAsync();
-        Assert.Null(KnownLosses.AlarmOf(_scan.Name, offsets) ?? Connect.Capture.SourceAlarms.Read(offsets));
+        Assert.Null(KnownLosses.AlarmOf(_scan.Name, new(offsets)) ?? Connect.Capture.SourceAlarms.Read(new(offsets)));
         foreach (var table in Tables) Assert.Equal(await database.RowsAsync($"SELECT * FROM {table}"), await _scan.CopyAsync(table));
     }
 

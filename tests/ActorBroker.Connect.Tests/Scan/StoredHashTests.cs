@@ -33,8 +33,10 @@ public sealed class StoredHashTests
         const string Position = """{"rows":1,"repaired":2,"truncates":3,"snapshots":4,"held":5,"heldOf":6,"partitions":7,"request":8}""";
         const string Layout = """{"parts":["s","t"],"columns":{"Id":{"number":1,"kind":"Int64"}},"lastNumber":2}""";
 
-        Assert.Equal(Position, $"{ScanPosition.Parse(Position)}");
-        Assert.Equal(Layout, $"{ScanLayout.Parse(Layout)}");
-        Assert.Equal("""{"timeMs":1,"lagSeconds":2}""", $"{new ScanHeartbeat(1, 2)}");
+        Assert.Equal(Position, Rewritten(ScanPosition.All["t"], Position));
+        Assert.Equal(Layout, Rewritten(ScanLayout.All["t"], Layout));
+        Assert.Equal("""{"timeMs":1,"lagSeconds":2}""", ScanHeartbeat.Entry.Format.Write(new(1, 2)));
+
+        static string? Rewritten<T>(StateEntry<T> entry, string text) => entry.Format.Write(entry.Format.Read(text));
     }
 }
