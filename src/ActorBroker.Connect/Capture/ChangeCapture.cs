@@ -47,6 +47,8 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
         HiddenColumns.Check(table);
     }
 
+    /// <summary>Change path 3/10, where all database sources join: follows the table's definition. Next:
+    /// <see cref="ChangeRecords.Add"/>.</summary>
     public void Add(in Change change)
     {
         if (change.Operation != "t") DetectKeyChange(change.Table, change.Origin);
@@ -84,6 +86,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     /// <summary>Removes a table's rows from its sinks before they are read again.</summary>
     public void Truncate(SourceTable table, in ChangeOrigin origin)
     {
+        Check.That(table.Id != 0);
         Add(new(table, origin, "t"));
         Alarms.Clear(table);
         if (HasPartitions) Partitions.OnTruncateEvent(table);

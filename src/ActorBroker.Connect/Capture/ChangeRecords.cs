@@ -84,6 +84,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         }
     }
 
+    /// <summary>Change path 4/10: adds the change event to the batch. Next: <c>SourceRun.ReadAsync</c>.</summary>
     /// <param name="move">For the delete of a row that has left the filter or its route: where it was.</param>
     public void Add(SourceBatch batch, in Change change, RecordHeader[] headers, RowMove? move = null)
     {

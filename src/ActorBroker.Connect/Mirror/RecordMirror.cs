@@ -28,6 +28,7 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
             foreach (var (partition, slice) in some.Zip(slices).TakeWhile(_ => !positions.Batch.IsFull))
             {
                 var next = Add(slice, partition, mirrored[partition].Provenance, mirrored[partition].Rules);
+                Check.That(next >= (positions.NextOf(partition) ?? Offset.Zero));
                 positions[MirrorOffsets.Next[partition]] = next.Value;
                 _servedAt[partition] = ++_turn;
             }

@@ -91,6 +91,7 @@ internal sealed class MongoCapture(
 
     private SourceBatch TakeBatch()
     {
+        Check.That(_position.Through >= (_progress[StreamPosition.Entry]?.Through ?? 0));
         _progress[StreamPosition.Entry] = _position;
         return _progress.TakeBatch();
     }

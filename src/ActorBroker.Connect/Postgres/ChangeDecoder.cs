@@ -46,6 +46,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         _relations.Clear();
     }
 
+    /// <summary>Change path 2/10: turns a message into a <see cref="Change"/>. Next: <see cref="ChangeCapture.Add"/>.</summary>
     public async ValueTask TakeAsync(PgOutputReplicationMessage message, CancellationToken ct)
     {
         switch (message)

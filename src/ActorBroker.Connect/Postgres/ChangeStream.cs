@@ -29,6 +29,7 @@ internal sealed class ChangeStream(CaptureContext capture, CapturePlan plan, Inc
     private bool IsHeartbeatDue => !_review.IsPending && _clock.GetElapsedTime(_heartbeatAt) is var since
         && (since >= capture.Settings.Heartbeat || (plan.WantsCheck && since >= CheckPause));
 
+    /// <summary>Change path 1/10: reads the slot, and confirms what is stored. Next: <see cref="ChangeDecoder.TakeAsync"/>.</summary>
     public async IAsyncEnumerable<SourceBatch> ReadAsync([EnumeratorCancellation] CancellationToken ct)
     {
         var (settings, progress) = (capture.Settings, capture.Progress);
@@ -50,6 +51,7 @@ internal sealed class ChangeStream(CaptureContext capture, CapturePlan plan, Inc
             // Confirms only whole transactions that are stored. A busy server reports its position only in response to a status update.
             if (_decoder.Reached > (ulong)replication.LastFlushedLsn || IsLogBusy)
             {
+                Check.That(progress.Batch.Records.Count == 0 && _decoder.Reached <= progress[ChangePosition.Entry]?.Commit);
                 replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(_decoder.Reached));
                 await replication.SendStatusUpdate(ct);
             }

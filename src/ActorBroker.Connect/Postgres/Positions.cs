@@ -50,6 +50,7 @@ internal sealed class WalProgress(StateView stored, string publication) : Source
 
     public override SourceBatch TakeBatch()
     {
+        Check.That(this[ChangePosition.Entry] is not { } stored || Next?.IsBefore(stored) == false);
         this[ChangePosition.Entry] = Next;
         this[LastCommit] = Last is { } last ? (last, $"{Next} {publication}") : null;
         return base.TakeBatch();

@@ -119,7 +119,8 @@ internal sealed class ConnectorTransactions(
         onProgress(new Progressed(State, done, rejections.Count));
     }
 
-    /// <summary>Commits without reporting the connector as running.</summary>
+    /// <summary>Change path 6/10: commits the records with the state, without reporting the connector as running. Next, in a sink:
+    /// <c>SinkRun.DeliverAsync</c>.</summary>
     public async Task StoreAsync(
         IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, StateChanges changes,
         CancellationToken ct)

@@ -40,6 +40,8 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <summary>Makes the next batch ask the schema registry again.</summary>
     public void ForgetFailure() => _registryFailure = null;
 
+    /// <summary>Change path 8/10: decodes, transforms and routes. Next: <see cref="SinkConnector.WriteAsync"/>, as in
+    /// <c>SqlSink</c>.</summary>
     /// <returns>The records for the sink. The others are filtered out, or rejected in the batch.</returns>
     public async Task<List<Record>> PrepareAsync(List<Record> records, SinkBatch batch, CancellationToken ct)
     {

@@ -34,7 +34,7 @@ internal sealed class SinkOffsets(ConnectorTransactions transactions, LossCopies
         SinkReset.Inherit(new(_copied), All, Deferred);
     }
 
-    /// <inheritdoc cref="ConnectorTransactions.StoreAsync"/>
+    /// <summary>Commits without reporting the connector as running.</summary>
     public Task StoreAsync(CancellationToken ct) => WithCopiesAsync(records => transactions.StoreAsync(records, [], Deferred, ct), ct);
 
     public async Task CommitAsync(Rejection[] rejections, CancellationToken ct)

@@ -168,8 +168,10 @@ internal sealed class SinkRun(
         return records;
     }
 
+    /// <summary>Change path 7/10: has a batch written, and then commits its ends. Next: <c>SinkInput.PrepareAsync</c>.</summary>
     private async Task DeliverAsync(List<Record> records, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
     {
+        Check.That(records.TrueForAll(record => record.Offset < ends[record.TopicPartition]));
         if (_batching.IsRepeatable && records.Count > 0)
         {
             StateChanges inFlight = [];
@@ -215,6 +217,7 @@ internal sealed class SinkRun(
         foreach (var (name, note) in batch.Notes) _offsets.Deferred[SinkState.Notes[name]] = note;
         foreach (var (partition, end) in ends)
         {
+            Check.That(transactions.AssignedTask.Owns(partition) && batch.Starts[partition] <= end);
             (_offsets.Deferred[SinkState.Next[partition]], _offsets.Deferred[SinkState.InFlight[partition]]) = (end.Value, null);
             Checks.Stops.Advance(partition, end);
             Truncates.Advance(partition);

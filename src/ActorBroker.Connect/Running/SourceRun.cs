@@ -49,6 +49,8 @@ internal sealed class SourceRun(
         }
     }
 
+    /// <summary>Change path 5/10: applies the <see cref="Transforms"/>, encodes each record, and chooses its partition. Next:
+    /// <see cref="ConnectorTransactions.StoreAsync"/>.</summary>
     private async Task ReadAsync(CancellationToken ct)
     {
         if (transforms.RoutesByField) _routes.UnionWith(transactions.State.KeysOf(Routes));
@@ -86,6 +88,7 @@ internal sealed class SourceRun(
             inherited.Clear();
             await written.StoreAsync(ct);
             var count = _records.Count + batch.RecordsWrittenDirectly;
+            Check.That(batch.StateRecords.TrueForAll(record => record.Topic == source.StateTopic));
             _records.AddRange(batch.StateRecords);
             await transactions.CommitAsync(_records, batch.Rejections, batch.Changes, count, ct);
             _records.Clear();

@@ -48,6 +48,8 @@ internal sealed class FullScan(
         var hasWork = MayDelete(rowsBefore) && (publisher.Rows.UnseenCount > 0 || publisher.Rows.HasObsolete);
         for (byte[]? after = hasWork ? [] : null; after is not null;)
         {
+            Check.That(HasReadAll && !capture.Alarms.Has(_table.Source, LossCause.Deletes));
+
             // A database may miss a row that moves during a scan, so each key is looked up before its deletion is published.
             var unseen = publisher.Rows.NextUnseen(ref after, settings.RangeRows);
             List<byte[]> candidates = confirmsPrevious ? [] : [.. unseen.Where(each => !each.IsObsolete).Select(each => each.Key)];

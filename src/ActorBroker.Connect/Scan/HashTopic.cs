@@ -32,7 +32,11 @@ internal sealed class HashTopic(BrokerClient client, string name)
 
     public Task EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, 2, Configs: Settings), ct);
 
-    public Task DeleteAsync(CancellationToken ct) => new CompactedTopic(client, name).DeleteAsync(ct);
+    public Task DeleteAsync(CancellationToken ct)
+    {
+        Check.That(InternalNames.HasPrefix(name));
+        return new CompactedTopic(client, name).DeleteAsync(ct);
+    }
 
     /// <param name="table">Its name in UTF-8.</param>
     public ProducerRecord<byte[], byte[]> RecordOf(byte[] table, ReadOnlySpan<byte> key, long hash, int generation)

@@ -106,6 +106,7 @@ internal sealed class SearchServer(RetryingHttpClient peer) : IKeyProbe
     /// <summary>Deletes the documents from earlier offsets of the same partition, so a repeated truncate keeps later documents.</summary>
     public async Task TruncateAsync(DocumentChange change, CancellationToken ct)
     {
+        Check.That(change.Row.Action == RowAction.Truncate && change.Index.Length > 0);
         var (index, failure) = (Uri.EscapeDataString(change.Index), $"the index {change.Index} is not emptied");
         var response = await SendAsync(HttpMethod.Post, $"{index}/_refresh", null, ct);
         if ((int?)Read(response, failure)["_shards"]?["failed"] > 0) throw Failed(response, failure);

@@ -195,6 +195,8 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
         await _target.RollBackAsync(ct);
     }
 
+    /// <summary>Change path 9/10: skips what the database has, and stores each partition's offset in the transaction of its rows. Next:
+    /// <c>SqlTable.ApplyAsync</c>.</summary>
     private async Task WriteAsync(SinkBatch batch, StateEditor sinkState, bool isShared, CancellationToken ct)
     {
         HashSet<string> tablesWaiting = [];

@@ -224,10 +224,12 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         }
     }
 
+    /// <summary>Change path 10/10: fits the table, and has the <see cref="ISqlTarget"/> write each key's net change.</summary>
     private async Task ApplyAsync(RowChange[] rows, CancellationToken ct)
     {
         JsonNode origin = $"{rows[0].Record.TopicPartition}";
         var truncated = Array.FindLastIndex(rows, row => row.Action == RowAction.Truncate);
+        Check.That(truncated < 0 || rows.DistinctBy(row => row.Record.TopicPartition).Count() == 1);
         rows = rows[(truncated + 1)..];
         var columns = SqlColumn.Of(rows is [{ Before: { } old } only] ? [only, only with { Fields = old }] : rows);
         columns[Origin] = new SqlColumn().Add(origin, TypeWidening.Text);
@@ -258,6 +260,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
 
         if (RefusesIncompleteRows && rows.Any(row => row.Unchanged.Count > 0)) await CheckUnchangedAsync(rows, key, ct);
         var (deleted, written) = Collapse(rows, key, origin);
+        Check.That(deleted.TrueForAll(row => row.Count == key.Length));
         if (deleted.Count > 0) await target.DeleteAsync(table, KeyOf(key, rows[0]), deleted, ct);
         foreach (var alike in written.GroupBy(row => string.Join('\0', row.Keys)))
         {

@@ -28,6 +28,7 @@ internal sealed class PartitionWriter(IKeyedStore store, TopicPartition partitio
         {
             if (open is [{ Row.Action: RowAction.Truncate } truncate, ..])
             {
+                Check.That(truncate.Row.Record.TopicPartition == partition && truncate.Offset >= Next);
                 await store.TruncateAsync(truncate.Target, new(partition, _stored, ""), ct);
                 open = open[1..];
                 continue;
@@ -35,6 +36,7 @@ internal sealed class PartitionWriter(IKeyedStore store, TopicPartition partitio
 
             var count = open.Take(window).TakeWhile(change => change.Row.Action != RowAction.Truncate).Count();
             var next = new Position(count < open.Count ? open[count].Offset : end, rejected);
+            Check.AtMost(Next, next.Next);
             var text = JsonSerializer.Serialize(next, JsonText.Options);
             switch (await store.WriteAsync(open[..count], new(partition, _stored, text), batch.MovesRows, ct))
             {
