@@ -1,3 +1,4 @@
+using ActorBroker.Alarms;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
@@ -136,9 +137,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _transactions = Context.ActorOf(
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, groupCoordinators, transport)),
             "transactions");
-        var trash = Context.ActorOf(TrashActor.Props(self, storage, image, directory, defaults, settings.Space), "trash");
-        var deadLetters = Context.ActorOf(Props.Create(
-            () => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport, trash)), "dead-letters");
+        var alarms = Context.ActorOf(AlarmActor.Props(self, storage.Disposal), "alarms");
+        var deadLetters = StartDeadLetters(metadata, served, environment.NewId, transport, alarms);
         var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
         Context.ActorOf(Props.Create(() => new RetentionSchedulerActor(partitions, interval)), "janitor");
         StartDiskWatch(storage, settings.Space, events);
@@ -155,7 +155,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Shares = shares,
             Scrubber = StartScrubber(storage, peers),
             Scrubs = _scrubReadings,
-            Trash = trash,
+            Trash = Context.ActorOf(TrashActor.Props(self, storage, image, directory, defaults, settings.Space), "trash"),
+            Alarms = alarms,
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
             DefaultPartitions = settings.DefaultPartitions,
@@ -189,6 +190,14 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             node.Node, new ClusterMetadata(_image, _controller), _views.Directory, node.Peers!.Transport, node.Clock, newId,
             node.Settings.InFlightBytesMax, node.Settings.InFlightBytesTotalMax);
         return new(Context.System, context, node.Producers);
+    }
+
+    private IActorRef StartDeadLetters(
+        IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport, IActorRef alarms)
+    {
+        var (self, defaults) = (_settings.NodeId, _settings.TopicDefaults);
+        return Context.ActorOf(
+            Props.Create(() => new DeadLettersActor(self, defaults, metadata, directory, newId, transport, alarms)), "dead-letters");
     }
 
     private void StartDiskWatch(NodeStorage disk, DiskSpaceSettings space, EventRecorder? events)
@@ -270,7 +279,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() =>
         new NodeSupervisor(
             mayRestart: child => child.Path.Name
-                is "transport" or "janitor" or "scrubber" or "trash" or "purges" or "disk-watch" or "disk-speed");
+                is "transport" or "janitor" or "scrubber" or "trash" or "alarms" or "purges" or "disk-watch" or "disk-speed");
 
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -153,8 +153,8 @@ internal sealed class NodeMetricsSource(
 
     public bool IsUpgradePending => published.ForClients.ClusterVersion < BrokerRelease.Current.Version;
 
-    public int TrashAlarms => Undo.NodeAlarms.Of(node.Metadata, node.Node, node.Storage)
-        .Count(each => each.Kind is not (TrashNames.LostTail or TrashNames.UncheckedRecords));
+    public int TrashAlarms => Alarms.NodeAlarms.Of(node.Metadata, node.Node, node.Storage)
+        .Count(each => each.Kind is not (AlarmKinds.LostTail or AlarmKinds.UncheckedRecords));
 
     public int UncheckedAlarms => node.Storage.Disposal.SetAside.Entries.Count(each => each.Kind == SetAsideKind.Unchecked);
 

@@ -22,7 +22,7 @@ public sealed class ActorFailureTests
     [
         "cluster", "peers", "kafka-address", "broker/janitor", "broker/disk-watch", "broker/transport", "broker/transport/members",
         "broker/disk-speed", "broker/scrubber", "broker/controller/metadata", "broker/partitions/shard-N/orders-N",
-        "broker/partitions/shard-N", "broker/trash", "broker/purges", "broker/disk-speed/probe",
+        "broker/partitions/shard-N", "broker/trash", "broker/alarms", "broker/purges", "broker/disk-speed/probe",
     ];
 
     [Fact]

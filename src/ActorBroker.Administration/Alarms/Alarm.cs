@@ -34,8 +34,8 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
 
     public static readonly string[] Kinds =
     [
-        TrashNames.LostTail, TrashNames.PossibleLoss, TrashNames.SetAside, TrashNames.Rollback, TrashNames.UnknownObjects,
-        TrashNames.UncheckedRecords,
+        AlarmKinds.LostTail, AlarmKinds.PossibleLoss, AlarmKinds.SetAside, AlarmKinds.Rollback, AlarmKinds.UnknownObjects,
+        AlarmKinds.UncheckedRecords,
     ];
 
     /// <summary>It changes with the entries, so that an operator cannot accept a loss that came after the last look.</summary>
@@ -80,13 +80,13 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
             .OrderBy(entry => (entry.Data.AtMs, entry.Node.Value))
 
             // Each finding of unchecked records has a remedy of its own.
-            .GroupBy(entry => (entry.Data.Kind, entry.Data.Kind == TrashNames.UncheckedRecords ? entry.Data.Text : ""))
+            .GroupBy(entry => (entry.Data.Kind, entry.Data.Kind == AlarmKinds.UncheckedRecords ? entry.Data.Text : ""))
             .SelectMany(alike => SplitIntoEvents(alike.Key.Kind, alike)).OrderBy(alarm => alarm.Entries[0].Data.AtMs),
     ];
 
     /// <summary>The first lost offset of each partition in which new records take the offsets of lost ones.</summary>
     public static Dictionary<TopicPartition, long> ReusedOffsetsOf(IEnumerable<Alarm> alarms) => alarms
-        .Where(alarm => alarm.Kind is TrashNames.PossibleLoss or TrashNames.LostTail).SelectMany(alarm => alarm.Ranges)
+        .Where(alarm => alarm.Kind is AlarmKinds.PossibleLoss or AlarmKinds.LostTail).SelectMany(alarm => alarm.Ranges)
         .Where(range => range.From >= 0).GroupBy(range => new TopicPartition(range.Topic, range.Partition))
         .ToDictionary(partition => partition.Key, partition => partition.Min(range => range.From));
 
@@ -95,7 +95,7 @@ internal sealed record Alarm(string Kind, IReadOnlyList<AlarmEntry> Entries)
     private static IEnumerable<Alarm> SplitIntoEvents(string kind, IEnumerable<AlarmEntry> entries)
     {
         // These describe a state, which has one remedy whenever the nodes have noticed it.
-        var isState = kind is TrashNames.Rollback or TrashNames.UncheckedRecords;
+        var isState = kind is AlarmKinds.Rollback or AlarmKinds.UncheckedRecords;
         List<AlarmEntry> current = [];
         foreach (var entry in entries)
         {

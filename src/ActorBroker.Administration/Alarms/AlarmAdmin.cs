@@ -9,7 +9,7 @@ internal static class AlarmAdmin
     /// <exception cref="AdministrationException">It is an alarm that only a purge ends.</exception>
     public static async Task AcceptAsync(this BrokerAdmin admin, Alarm alarm, ClusterSample sample, CancellationToken ct)
     {
-        if (alarm.Kind == TrashNames.Rollback)
+        if (alarm.Kind == AlarmKinds.Rollback)
         {
             throw new AdministrationException(
                 "a rollback cannot be accepted, because its end resumes deletions and gives up the object store's newer records. "
@@ -19,7 +19,7 @@ internal static class AlarmAdmin
         foreach (var entry in alarm.Entries)
         {
             // Whichever node leads the metadata reports unknown objects.
-            foreach (var node in alarm.Kind == TrashNames.UnknownObjects ? sample.Metrics.Keys : [entry.Node])
+            foreach (var node in alarm.Kind == AlarmKinds.UnknownObjects ? sample.Metrics.Keys : [entry.Node])
             {
                 await admin.AcceptAlarmEntryAsync(node, entry.Data, ct);
             }

@@ -36,7 +36,7 @@ internal static class AlarmChecks
 
     private static (string Remedy, string[] Command) RemedyOf(Alarm alarm, string rewind)
     {
-        if (alarm.Kind == TrashNames.Rollback)
+        if (alarm.Kind == AlarmKinds.Rollback)
         {
             return (
                 "retention, compaction and uploads are suspended. To get the newer state, start the nodes on their newer volumes, or "
@@ -47,11 +47,11 @@ internal static class AlarmChecks
         var again = $"produce the records again, from the offsets that `alarms list {alarm.Id}` shows";
         var first = alarm.Kind switch
         {
-            TrashNames.PossibleLoss =>
+            AlarmKinds.PossibleLoss =>
                 $"{rewind}if `trash list` has a tail entry of the partition, restore it before it expires; otherwise {again}",
-            TrashNames.LostTail => rewind + again,
-            TrashNames.SetAside => "`trash list` has the data, which `trash restore ID --as NEW` reads and only `trash purge` destroys",
-            TrashNames.UnknownObjects => "the objects stay in the store until `trash purge` destroys them",
+            AlarmKinds.LostTail => rewind + again,
+            AlarmKinds.SetAside => "`trash list` has the data, which `trash restore ID --as NEW` reads and only `trash purge` destroys",
+            AlarmKinds.UnknownObjects => "the objects stay in the store until `trash purge` destroys them",
             _ => "do that",
         };
         return ($"{first}. Then end the alarm, which destroys nothing", ["alarms", "accept", alarm.Id]);

@@ -9,7 +9,7 @@ internal static class DamageChecks
     public static IEnumerable<Finding> Of(NodeId node, NodeMetrics metrics)
     {
         // The node counts a lost tail as a damaged range too, but that is reported with the alarms.
-        var lostTails = metrics.Alarms.Where(alarm => alarm.Kind == TrashNames.LostTail)
+        var lostTails = metrics.Alarms.Where(alarm => alarm.Kind == AlarmKinds.LostTail)
             .Select(alarm => (alarm.Topic, alarm.PartitionIndex)).ToHashSet();
         foreach (var topic in metrics.Topics)
         {

@@ -144,7 +144,7 @@ internal static class NodeChecks
         var replicas = metrics.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
         var (lag, pending) = (replicas.Max(replica => replica.UploadLag), replicas.Sum(replica => replica.UploadPendingBytes));
         var backlog = $"{MessageFormat.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
-        return metrics.Alarms.Any(alarm => alarm.Kind == TrashNames.Rollback) ? null    // that finding has the remedy
+        return metrics.Alarms.Any(alarm => alarm.Kind == AlarmKinds.Rollback) ? null    // that finding has the remedy
             : metrics.ObjectStoreProblem is { } problem
             ? new("object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
                 "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")

@@ -15,17 +15,12 @@ internal static class TrashNames
     /// <summary>The kinds of entries that the metadata records.</summary>
     public const string Deleted = "deleted", Retention = "retention";
 
-    /// <summary>The kinds of entries that one node has made by itself.</summary>
-    public const string SetAside = "set-aside", Tail = "tail", Rollback = "rollback", UnknownObjects = "unknown-objects";
+    /// <summary>The kind of an entry that one node has made by itself, and that expires without an alarm.</summary>
+    public const string Tail = "tail";
 
-    /// <summary>The kind of an entry without data: a power failure may have taken a partition's last records.</summary>
-    public const string PossibleLoss = "possible-loss";
-
-    /// <summary>The kind of an entry without data: a topic has stored records without checking their conditions or schemas.</summary>
-    public const string UncheckedRecords = "unchecked-records";
-
-    /// <summary>The kind of an alarm that is no entry: a log has continued without its damaged or missing end.</summary>
-    public const string LostTail = "damage";
+    /// <summary>The kinds of entries that come with an alarm. A purge ends it.</summary>
+    public const string SetAside = AlarmKinds.SetAside, Rollback = AlarmKinds.Rollback, UnknownObjects = AlarmKinds.UnknownObjects,
+        PossibleLoss = AlarmKinds.PossibleLoss, UncheckedRecords = AlarmKinds.UncheckedRecords;
 
     /// <summary>The kinds of notices that are no entries.</summary>
     public const string SettingsDiffer = "settings-differ", RestoreUnfinished = "restore-unfinished";

@@ -1,10 +1,10 @@
+using ActorBroker.Alarms;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
-using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -23,7 +23,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     private readonly PartitionDirectory _directory;
     private readonly Func<Guid> _newId;
     private readonly IActorRef _transport;
-    private readonly IActorRef _trash;
+    private readonly IActorRef _alarms;
 
     /// <summary>The reply callbacks, by the ID of a local append or of a peer RPC.</summary>
     private readonly Dictionary<object, Action<string?>> _pending = [];
@@ -32,10 +32,10 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     /// <param name="defaults">The node's topic defaults.</param>
     public DeadLettersActor(
         NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport,
-        IActorRef trash)
+        IActorRef alarms)
     {
         (_node, _defaults, _metadata, _directory, _newId, _transport) = (node, defaults, metadata, directory, newId, transport);
-        _trash = trash;
+        _alarms = alarms;
         Receive<WriteDeadLetters>(OnWrite);
         Receive<ForwardDeadLetters>(OnForward);
         Receive<DeadLettersForwarded>(passed => CompleteRequest(passed.CorrelationId, passed.Problem));
@@ -102,7 +102,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     {
         if (validation is { IsOn: true, OnlyWarns: false })
         {
-            _trash.Tell(new RecordsUnchecked(
+            _alarms.Tell(new RecordsUnchecked(
                 topic,
                 $"topic {topic} rejects invalid records, but the broker moves dead letters there without validating them. Run "
                     + $"`actorbroker schemas check {topic}`, and set its {ValidationNames.Action}=warn or turn its validation off"));

@@ -44,6 +44,8 @@ internal sealed record NodeServices(
 
     public IActorRef Trash { get; init; } = ActorRefs.Nobody;
 
+    public IActorRef Alarms { get; init; } = ActorRefs.Nobody;
+
     public ScrubReadings Scrubs { get; init; } = new();
 
     public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;

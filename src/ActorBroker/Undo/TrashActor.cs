@@ -24,10 +24,6 @@ internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Ent
 /// <param name="IncludesRoom">Also report the disk space that a restore may take.</param>
 internal sealed record MeasureTrash(RequestId Id, List<TrashEntryData> Entries, bool IncludesRoom);
 
-/// <summary>Request: end an alarm of <see cref="NodeAlarms"/>, unless it has ended already. Answered by <see cref="TrashServed"/>.
-/// </summary>
-internal sealed record AcceptAlarm(RequestId Id, string EntryId);
-
 /// <param name="Data">Null if the request has failed.</param>
 /// <param name="IsTransient">The failure ends by itself.</param>
 internal sealed record TrashServed(RequestId Id, TrashData? Data, string? Failure = null, bool IsTransient = false) : IReply
@@ -44,17 +40,16 @@ internal sealed record EraseCopies(RequestId Id, Guid TopicId, TopicPartition Na
 /// <summary>Event: the metadata's entries have changed.</summary>
 internal sealed record TrashChanged : IDeadLetterSuppression;
 
-/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, erasures, purges, and alarms.</summary>
+/// <summary>Does the disk work of the trash on the I/O dispatcher: reads for restores, erasures and purges.</summary>
 internal sealed class TrashActor : ReceiveActor, IWithTimers
 {
-    private const int ReadersMax = 100, ErasersMax = 10_000, UncheckedAlarmsMax = 100;
+    private const int ReadersMax = 100, ErasersMax = 10_000;
 
     private static readonly TimeSpan CollectDelay = TimeSpan.FromSeconds(1), CollectInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<(string Entry, int Partition), TrashedObjects> _objects = [];
     private readonly Dictionary<(Guid TopicId, int Partition, KeyHash Receipts), TrashEraser> _erasers = [];
-    private readonly HashSet<RecordsUnchecked> _unwrittenAlarms = [];
     private readonly NodeId _self;
     private readonly NodeStorage _storage;
     private readonly PublishedImage _image;
@@ -74,8 +69,6 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         Receive<MeasureTrash>(request => Sender.Tell(Measure(request), ActorRefs.NoSender));
         Receive<ServeTrash>(request => { _ = ServeAsync(request, Sender); });
         Receive<EraseCopies>(request => Sender.Tell(Erase(request), ActorRefs.NoSender));
-        Receive<RecordsUnchecked>(Raise);
-        Receive<AcceptAlarm>(request => Sender.Tell(Accept(request), ActorRefs.NoSender));
         Receive<CollectTick>(_ => Collect());
         Receive<TrashChanged>(_ =>
         {
@@ -150,60 +143,8 @@ internal sealed class TrashActor : ReceiveActor, IWithTimers
         name => RemoteObjects.PartitionOf(name) is var (topicId, number)
             && ((topicId, number) == erased || !Holds(topicId, number) || _image.IsHidden(topicId)));
 
-    private void Raise(RecordsUnchecked alarm)
-    {
-        var raised = Disposal.SetAside.Entries.FindAll(entry => entry.Kind == SetAsideKind.Unchecked);
-        if (raised.Count < UncheckedAlarmsMax && !raised.Exists(entry => entry.Reason == alarm.Finding) && !TryWrite(alarm))
-        {
-            _unwrittenAlarms.Add(alarm);
-        }
-    }
-
-    private TrashServed Accept(AcceptAlarm request)
-    {
-        var entry = Disposal.SetAside.Alarms.FirstOrDefault(each => each.IdOn(_self) == request.EntryId);
-        if (entry?.Kind == SetAsideKind.Rollback)
-        {
-            return new(request.Id, null, "a rollback cannot be accepted, because its end resumes deletions: purge it instead");
-        }
-
-        try
-        {
-            if (entry is not null)
-            {
-                Disposal.Accept(entry);
-                _log.Info("An operator has accepted an alarm: {0}", entry.Reason);
-            }
-            else if (TrashContents.IsIdOfObjects(request.EntryId))
-            {
-                Disposal.SetAside.Accept(request.EntryId);    // also without the alarm, since this node may lead the metadata later
-            }
-
-            return new(request.Id, new TrashData());
-        }
-        catch (LogIOException cause)
-        {
-            return new(request.Id, null, cause.Message);
-        }
-    }
-
-    private bool TryWrite(RecordsUnchecked alarm)
-    {
-        try
-        {
-            Disposal.SetAside.Add(SetAsideKind.Unchecked, alarm.Topic, alarm.Finding);
-            return true;
-        }
-        catch (LogIOException cause)
-        {
-            _log.Warning("The alarm about unchecked records in topic {0} is not stored yet, will retry: {1}", alarm.Topic, cause.Message);
-            return false;
-        }
-    }
-
     private void Collect()
     {
-        _unwrittenAlarms.RemoveWhere(TryWrite);
         ForgetCached(erased: null);
         try
         {

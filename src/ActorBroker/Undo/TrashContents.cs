@@ -1,3 +1,4 @@
+using ActorBroker.Alarms;
 using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
@@ -10,8 +11,6 @@ namespace ActorBroker.Undo;
 /// <summary>Lists the trash as one node sees it: the metadata's entries, and what the node has set aside. Uses no disk.</summary>
 internal static class TrashContents
 {
-    private const string ObjectsPrefix = "objects-";
-
     private const string OutdatedSettings = "its retention was shortened before its deletion, so the entry has the settings from before "
         + "that. It is restored with unlimited retention: check its settings then";
 
@@ -51,39 +50,26 @@ internal static class TrashContents
     public static IEnumerable<TrashEntryData> OwnOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
     [
         .. storage.Disposal.SetAside.Entries.Select(entry => Of(entry, self, storage.Disposal)),
-        .. UnknownObjectsOf(metadata, self, storage),
+        .. UnknownObjects.Of(metadata, self, storage).Select(Of),
     ];
 
-    public static TrashEntryData Of(SetAside entry, NodeId self, RecordDisposal disposal) => new()
+    private static TrashEntryData Of(SetAside entry, NodeId self, RecordDisposal disposal) => new()
     {
         EntryId = entry.IdOn(self),
-        Kind = entry.Kind switch
-        {
-            SetAsideKind.Records => TrashNames.SetAside,
-            SetAsideKind.Tail => TrashNames.Tail,
-            SetAsideKind.Rollback => TrashNames.Rollback,
-            SetAsideKind.Unflushed => TrashNames.PossibleLoss,
-            SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
-        },
+        Kind = NodeAlarms.KindOf(entry) ?? TrashNames.Tail,
         Topic = entry.Topic,
         AtMs = entry.AtMs,
         ExpiresAtMs = entry.Kind == SetAsideKind.Tail ? entry.AtMs + (long)disposal.TailRetention.TotalMilliseconds : 0,
-        Reason = entry.Kind is SetAsideKind.Records or SetAsideKind.Tail ? $"node {self} has set aside {entry.Reason}" : entry.Reason,
+        Reason = entry.TextOn(self),
     };
 
-    /// <summary>Only the metadata leader reports them.</summary>
-    public static IEnumerable<TrashEntryData> UnknownObjectsOf(IClusterMetadata metadata, NodeId self, NodeStorage storage) =>
-        storage.Bucket.UnknownTopics.Where(id => metadata.Leader == self && metadata.Current.FateOf(id) == TopicFate.Unknown)
-            .Select(id => new TrashEntryData
-            {
-                EntryId = $"{ObjectsPrefix}{id:N}",
-                Kind = TrashNames.UnknownObjects,
-                TopicId = id,
-                Reason = $"the object store holds topics/{id:N}, and the metadata knows neither of that topic nor of its deletion",
-            });
-
-    public static bool IsIdOfObjects(string id) =>
-        id.StartsWith(ObjectsPrefix, StringComparison.Ordinal) && Guid.TryParseExact(id.AsSpan(ObjectsPrefix.Length), "N", out _);
+    private static TrashEntryData Of(UnknownObjects objects) => new()
+    {
+        EntryId = objects.Id,
+        Kind = TrashNames.UnknownObjects,
+        TopicId = objects.TopicId,
+        Reason = objects.Text,
+    };
 
     private static TrashEntryData Of(TopicImage hidden) => new()
     {

@@ -35,8 +35,8 @@ internal sealed class Excuses(IReadOnlyList<Finding>? findings, IReadOnlyCollect
     /// <summary>Whether the partition has continued without some records. Other damage has to fail a read, and must not change its
     /// result.</summary>
     private static bool TellsOfLoss(Finding finding) =>
-        finding.Check is TrashNames.PossibleLoss or TrashNames.SetAside or TrashNames.Rollback
-        || finding is { Check: TrashNames.LostTail, Command: ["alarms", ..] };
+        finding.Check is AlarmKinds.PossibleLoss or AlarmKinds.SetAside or AlarmKinds.Rollback
+        || finding is { Check: AlarmKinds.LostTail, Command: ["alarms", ..] };
 
     /// <summary>A finding without offsets names all those of its subject.</summary>
     private static IReadOnlyList<OffsetRange> RangesOf(Finding finding) =>

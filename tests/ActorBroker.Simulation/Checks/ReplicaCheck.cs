@@ -42,10 +42,10 @@ internal sealed class ReplicaCheck(ScriptContext run)
 
     private static string CheckOf(SetAside alarm) => alarm.Kind switch
     {
-        SetAsideKind.Rollback => TrashNames.Rollback,
-        SetAsideKind.Unflushed => TrashNames.PossibleLoss,
-        SetAsideKind.Unchecked => TrashNames.UncheckedRecords,
-        _ => TrashNames.SetAside,
+        SetAsideKind.Rollback => AlarmKinds.Rollback,
+        SetAsideKind.Unflushed => AlarmKinds.PossibleLoss,
+        SetAsideKind.Unchecked => AlarmKinds.UncheckedRecords,
+        _ => AlarmKinds.SetAside,
     };
 
     private async Task ScrubAsync(Node node, TimeSpan deadline)
@@ -76,7 +76,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
         .. Nodes.Where(node => node.Refusal is not null)
             .Select(node => Unrepaired("", $"node {node.Id} was refused: {node.Refusal}", Excuses.OfNodes)),
         .. Nodes.Where(node => node.Metadata.Substitute is not null)
-            .Select(node => Unrepaired("", $"node {node.Id} has no controller", [.. Excuses.OfNodes, TrashNames.Rollback])),
+            .Select(node => Unrepaired("", $"node {node.Id} has no controller", [.. Excuses.OfNodes, AlarmKinds.Rollback])),
         .. LeaderInvariant.ViolationsByTopic(Nodes).Select(each => Unrepaired(each.Topic, each.Text, Excuses.OfReplicas)),
         .. run.Cluster.Partitions
             .Where(each => each.Value.Replicas.Length < Math.Min(each.Value.TargetReplicaCount, run.Cluster.Image.PlaceableNodes))
@@ -94,7 +94,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
             from node in Nodes
             let assigned = partitions.Where(each => each.Value.Replicas.Contains(node.Id)).Select(each => FolderOf(each.Key))
             from folder in node.Folders.Except(assigned)
-            select Unrepaired("", $"node {node.Id} keeps {folder}, which is not assigned to it", TrashNames.Rollback);
+            select Unrepaired("", $"node {node.Id} keeps {folder}, which is not assigned to it", AlarmKinds.Rollback);
         var damage = run.Budget.HasDamage ? Nodes.SelectMany(node => DiskDamage.UnrepairedDamage(node, startsByFolder)) : [];
         var objects = run.Cluster.TiersAllTopics ? BucketInvariants.Violations(run.Cluster.Bucket, Nodes) : [];
         return
@@ -104,7 +104,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
             .. Nodes.SelectMany(node => node.Alarms.Where(alarm => !IsDue(node, alarm))
                 .Select(alarm => Unrepaired(alarm.Topic, $"node {node.Id} has raised an alarm: {alarm.Reason}", CheckOf(alarm)))),
             .. damage.Select(text => Unrepaired("", text, "damage")),
-            .. objects.Select(text => Unrepaired("", text, "object-store", "upload-lag", "object-lost", TrashNames.Rollback)),
+            .. objects.Select(text => Unrepaired("", text, "object-store", "upload-lag", "object-lost", AlarmKinds.Rollback)),
         ];
     }
 

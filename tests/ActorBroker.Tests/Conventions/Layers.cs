@@ -16,7 +16,7 @@ public static class Layers
         "ActorBroker.Versions",
         "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability", "ActorBroker.History",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Migration", "ActorBroker.Cluster",
-        "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
+        "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller", "ActorBroker.Alarms",
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares",
         "ActorBroker.Restore",
         "ActorBroker.Undo", "ActorBroker.Scrubbing", "ActorBroker.Validation",

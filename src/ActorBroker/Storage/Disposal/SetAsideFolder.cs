@@ -22,14 +22,9 @@ internal enum SetAsideKind
     /// <summary>No data, but the finding that a partition has continued although records may be gone, usually unflushed ones.</summary>
     Unflushed,
 
-    /// <summary>No data, but the finding of a <see cref="RecordsUnchecked"/>.</summary>
+    /// <summary>No data, but the finding that a topic has stored records without checking them.</summary>
     Unchecked,
 }
-
-/// <summary>Event for the trash's actor, which raises a lasting alarm: a topic takes records without a check that their producer or its
-/// consumers may rely on.</summary>
-/// <param name="Finding">One line with the remedy. Equal findings share an alarm.</param>
-internal sealed record RecordsUnchecked(string Topic, string Finding);
 
 /// <summary>The offsets of one partition that an entry concerns.</summary>
 /// <param name="From">−1 if it is unknown.</param>
@@ -48,6 +43,10 @@ internal sealed record SetAside(SetAsideKind Kind, long AtMs, string Topic, stri
 
     /// <summary>The ID that clients see.</summary>
     public string IdOn(NodeId node) => $"{Id}-{node}";
+
+    /// <summary>The text that clients see.</summary>
+    public string TextOn(NodeId node) =>
+        Kind is SetAsideKind.Records or SetAsideKind.Tail ? $"node {node} has set aside {Reason}" : Reason;
 }
 
 /// <summary>A node's lasting alarms, the data that it has set aside with them, and what operators have accepted.</summary>

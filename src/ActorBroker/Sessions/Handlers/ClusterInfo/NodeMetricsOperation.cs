@@ -1,3 +1,4 @@
+using ActorBroker.Alarms;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Groups;
 using ActorBroker.Kafka.Messages;
@@ -5,7 +6,6 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Scrubbing;
 using ActorBroker.Storage;
-using ActorBroker.Undo;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;

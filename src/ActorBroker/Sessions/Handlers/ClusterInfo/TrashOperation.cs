@@ -1,3 +1,4 @@
+using ActorBroker.Alarms;
 using ActorBroker.Cluster.Trash;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
@@ -83,6 +84,9 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
             case TrashServed failed:
                 Refuse(failed.IsTransient ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRequest, failed.Failure!);
                 break;
+            case AcceptRefused refused:
+                Refuse(ErrorCode.InvalidRequest, refused.Reason);
+                break;
             case ControllerRefused refused:
                 Refuse(refused.Error.ToErrorCode(), refused.Message);
                 break;
@@ -135,7 +139,7 @@ internal sealed class TrashOperation(PendingRequest request, DescribeClusterResp
         }
         else
         {
-            SendSubRequest(0, Node.Trash, new AcceptAlarm(id, entryId));
+            SendSubRequest(0, Node.Alarms, new AcceptAlarm(id, entryId));
         }
     }
 

@@ -4,7 +4,7 @@ using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
-namespace ActorBroker.Undo;
+namespace ActorBroker.Alarms;
 
 /// <summary>Lists the alarms of one node that last until an operator ends them. Uses no disk.</summary>
 internal static class NodeAlarms
@@ -14,9 +14,8 @@ internal static class NodeAlarms
         var store = storage.Disposal.SetAside;
         return
         [
-            .. store.Alarms.Select(entry => Of(TrashContents.Of(entry, self, storage.Disposal), entry.Offsets)),
-            .. TrashContents.UnknownObjectsOf(metadata, self, storage).Where(entry => store.AcceptedAtMs(entry.EntryId) is null)
-                .Select(entry => Of(entry, offsets: null)),
+            .. store.Alarms.Select(entry => Of(entry, self)),
+            .. UnknownObjects.Of(metadata, self, storage).Where(objects => store.AcceptedAtMs(objects.Id) is null).Select(Of),
             .. LostTailsOf(metadata, storage).Select(tail => Of(tail, self)),
         ];
     }
@@ -28,22 +27,41 @@ internal static class NodeAlarms
 
     public static string IdOf(OpenDamage tail) => $"lost-tail-{tail.TopicId:N}-{tail.Partition.Partition}-{tail.Range.From}";
 
-    private static AlarmData Of(TrashEntryData entry, AffectedOffsets? offsets) => new()
+    /// <returns>Null for a tail, which raises no alarm.</returns>
+    public static string? KindOf(SetAside entry) => entry.Kind switch
     {
-        EntryId = entry.EntryId,
-        Kind = entry.Kind,
+        SetAsideKind.Records => AlarmKinds.SetAside,
+        SetAsideKind.Rollback => AlarmKinds.Rollback,
+        SetAsideKind.Unflushed => AlarmKinds.PossibleLoss,
+        SetAsideKind.Unchecked => AlarmKinds.UncheckedRecords,
+        SetAsideKind.Tail => null,
+    };
+
+    private static AlarmData Of(SetAside entry, NodeId self) => new()
+    {
+        EntryId = entry.IdOn(self),
+        Kind = KindOf(entry)!,
         Topic = entry.Topic,
-        PartitionIndex = offsets?.Partition ?? -1,
-        FromOffset = offsets?.From ?? 0,
-        EndOffset = offsets?.End ?? -1,
+        PartitionIndex = entry.Offsets?.Partition ?? -1,
+        FromOffset = entry.Offsets?.From ?? 0,
+        EndOffset = entry.Offsets?.End ?? -1,
         AtMs = entry.AtMs,
-        Text = entry.Reason,
+        Text = entry.TextOn(self),
+    };
+
+    private static AlarmData Of(UnknownObjects objects) => new()
+    {
+        EntryId = objects.Id,
+        Kind = AlarmKinds.UnknownObjects,
+        PartitionIndex = -1,
+        EndOffset = -1,
+        Text = objects.Text,
     };
 
     private static AlarmData Of(OpenDamage tail, NodeId self) => new()
     {
         EntryId = IdOf(tail),
-        Kind = TrashNames.LostTail,
+        Kind = AlarmKinds.LostTail,
         Topic = tail.Partition.Topic,
         PartitionIndex = tail.Partition.Partition,
         FromOffset = tail.Range.From.Value,
