@@ -4,7 +4,8 @@ namespace ActorBroker.Administration.Doctor;
 /// <param name="Name">For scripts, and the anchor in the runbook.</param>
 /// <param name="Page">The section of the manual that has the details, relative to <c>docs/</c>.</param>
 /// <param name="Meaning">What the condition means for the user's data.</param>
-/// <param name="Remedy">What to do. An empty line separates its cases.</param>
+/// <param name="Remedy">What to do. An empty line separates its cases. <c>doctor</c> prints it before a finding's command, so it ends with
+/// what that command does.</param>
 internal sealed record CheckDefinition(string Name, Severity Severity, string Page, string Meaning, string Remedy)
 {
     public string Meaning { get; } = Unwrapped(Meaning);
@@ -16,6 +17,16 @@ internal sealed record CheckDefinition(string Name, Severity Severity, string Pa
 
     /// <summary>False for a condition that only the history of the metrics shows, and so only an alert.</summary>
     public bool IsReportedByDoctor { get; init; } = true;
+
+    /// <summary>The remedy in the form of <see cref="Finding.Remedy"/>.</summary>
+    private string LeadIn => char.ToLowerInvariant(Remedy[0]) + Remedy[1..].TrimEnd('.');
+
+    /// <summary>A finding with this check's remedy. One whose remedy depends on the case is constructed with its own.</summary>
+    public Finding FindingOf(string subject, string text, params IReadOnlyList<string> command) =>
+        new(this, subject, text, LeadIn, command);
+
+    /// <summary>A finding that no command ends, so it suggests another check.</summary>
+    public Finding FindingOf(string subject, string text) => new(this, subject, text, $"{LeadIn}. Then check again", "doctor");
 
     private static string Unwrapped(string text) =>
         string.Join("\n\n", text.ReplaceLineEndings("\n").Split("\n\n").Select(paragraph => paragraph.Replace('\n', ' ')));

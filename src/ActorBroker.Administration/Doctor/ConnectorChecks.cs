@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using static ActorBroker.Administration.Doctor.Catalog.ConnectorDefinitions;
 
 namespace ActorBroker.Administration.Doctor;
 
@@ -36,21 +37,18 @@ internal static class ConnectorChecks
         return status switch
         {
             null when connector.Goal == ConnectorGoal.Pause => null,
-            null => Report(
-                "unassigned", $"has no status from the last {ConnectorReports.StatusAgeMax.TotalSeconds} s",
-                "unless it has just been changed, start a worker (actorbroker.connect.enabled, or `actorbroker-node connect`)"),
-            { State: ConnectorState.Failing } => Report(
-                "failing", $"is failing: {status.Error?.TrimEnd('.')}", "fix the cause; it is retried automatically"),
-            { Lag.Alarm: { } alarm } => Report("alarm", $"reports: {alarm.TrimEnd('.')}", "fix the cause"),
-            { State: ConnectorState.Stalled, Lag.Waiting: { } waiting } => Report(
-                "stalled", $"has written nothing for a minute: {waiting}", "let that finish, or end it"),
-            { State: ConnectorState.Stalled } => Report(
-                "stalled", "has pending input, but has written nothing for a minute", "check its source and its target"),
+            null => Report(ConnectorUnassigned, $"has no status from the last {ConnectorReports.StatusAgeMax.TotalSeconds} s"),
+            { State: ConnectorState.Failing } => Report(ConnectorFailing, $"is failing: {status.Error?.TrimEnd('.')}"),
+            { Lag.Alarm: { } alarm } => Report(ConnectorAlarm, $"reports: {alarm.TrimEnd('.')}") with { Remedy = "fix the cause" },
+            { State: ConnectorState.Stalled, Lag.Waiting: { } waiting } =>
+                Report(ConnectorStalled, $"has written nothing for a minute: {waiting}") with { Remedy = "let that finish, or end it" },
+            { State: ConnectorState.Stalled } => Report(ConnectorStalled, "has pending input, but has written nothing for a minute")
+                with { Remedy = "check its source and its target" },
             _ => null,
         };
 
-        Finding Report(string check, string text, string remedy) => new(
-            Prefix + check, connector.Name, $"{connector} {text}", remedy,
+        Finding Report(CheckDefinition check, string text) => check.FindingOf(
+            connector.Name, $"{connector} {text}",
             ["connect", "status", connector.Name, .. group == ConnectorCatalog.DefaultGroup ? [] : (string[])["--group", group]]);
     }
 }

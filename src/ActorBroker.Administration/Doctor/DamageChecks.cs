@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 
@@ -21,7 +22,8 @@ internal static class DamageChecks
                 var (from, end) = replica.Damaged;
                 var more = ranges > 1 ? $" (and {MessageFormat.Count(ranges - 1, "other range")})" : "";
                 yield return new(
-                    "damage", topic.Name, $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
+                    StorageDefinitions.Damage, topic.Name,
+                    $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
                     "start any replica that is down, and retry the repair once it is in sync; if no good copy exists, add --accept-loss",
                     "topics", "repair", topic.Name, "--partition", $"{replica.Partition}")
                 {
@@ -32,10 +34,8 @@ internal static class DamageChecks
 
         if (metrics.DamageRepaired > metrics.RepairedBeforeCleanScrub)
         {
-            yield return new(
-                "damage-repaired", $"{node}",
-                $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
-                "its disk or memory may be failing: check them, and look for more damage. A scrub that finds none ends this warning",
+            yield return StorageDefinitions.DamageRepaired.FindingOf(
+                $"{node}", $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
                 "cluster", "scrub", "--wait");
         }
     }

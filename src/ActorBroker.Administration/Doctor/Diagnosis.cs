@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 
 namespace ActorBroker.Administration.Doctor;
@@ -57,9 +58,7 @@ internal static class Diagnosis
         }
         catch (Exception failure) when (failure is BrokerException or AdministrationException)
         {
-            return [new Finding(
-                NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again",
-                "doctor")];
+            return [NodeDefinitions.NotChecked.FindingOf(what, $"{what} are not checked: {failure.Message.TrimEnd('.')}")];
         }
     }
 }

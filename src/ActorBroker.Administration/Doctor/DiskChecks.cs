@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
@@ -29,7 +30,7 @@ internal static class DiskChecks
             + (trashBytes > 0 ? $"; its trash takes {MessageFormat.Size(trashBytes)}" : "");
         var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? DeleteRecords(sample, disk, metrics)
             ?? FixOrDrain(sample, node, "no topic takes much of it: make room");
-        return new(disk.IsFull ? "disk-full" : "disk-nearly-full", $"{node}", text, remedy, command);
+        return new(disk.IsFull ? StorageDefinitions.DiskFull : StorageDefinitions.DiskNearlyFull, $"{node}", text, remedy, command);
     }
 
     /// <summary>Offers a drain only once, and only if another node can take over. The last one would be left unable to take new

@@ -1,4 +1,5 @@
 using ActorBroker.Administration.Alarms;
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
@@ -81,18 +82,17 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             [.. group.Members.SelectMany(member => member.Topics.Concat(member.Partitions.Select(each => each.Topic))).Distinct()];
         if (read.Length > 0 && partitions.ContainsKey(retries) && !read.Contains(retries))
         {
-            yield return new(
-                "retries-unread", name, $"no member of group {name} reads {retries}: its failed records are never retried",
-                "subscribe to it beside the other topics; the members are shown by", "groups", "describe", name);
+            yield return ConsumerDefinitions.RetriesUnread.FindingOf(
+                name, $"no member of group {name} reads {retries}: its failed records are never retried", "groups", "describe", name);
         }
 
         var largest = read.Where(topic => topic != retries && partitions.ContainsKey(topic)).MaxBy(topic => partitions[topic]);
         if (largest is not null && partitions[largest] < group.Members.Length
             && group.Members.Count(member => member.Partitions.IsEmpty) is > 0 and var idle)
         {
-            yield return new("idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
-                "unless they are standbys, add partitions; this changes the partition of existing keys", "topics", "add-partitions",
-                largest, "--total", $"{group.Members.Length}");
+            yield return ConsumerDefinitions.IdleMembers.FindingOf(
+                name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
+                "topics", "add-partitions", largest, "--total", $"{group.Members.Length}");
         }
     }
 
@@ -101,19 +101,17 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var old = await admin.ListTransactionsAsync(LongTransaction, ct: ct).IfSupportedAsync() ?? [];
         List<Finding> findings =
         [
-            .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
-                "long-transaction", transaction.TransactionalId,
+            .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => ConsumerDefinitions.LongTransaction.FindingOf(
+                transaction.TransactionalId,
                 $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: it blocks "
                     + "read_committed consumers",
-                "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
+                "transactions", "abort", transaction.TransactionalId)),
         ];
         var blocked = MayBeBlocked();
         var hanging = blocked.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, blocked, ct).IfSupportedAsync();
-        findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
-            "hanging-transaction", topic,
-            $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
-            "if its marker was given up and another replica may have it, follow docs/repair.md. Otherwise abort it, which discards its "
-            + "records even if it was committed",
+        var topics = (hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct();
+        findings.AddRange(topics.Select(topic => ConsumerDefinitions.HangingTransaction.FindingOf(
+            topic, $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
             "transactions", "hanging", topic, "--abort")));
         return findings;
     }
@@ -133,7 +131,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
                 : $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a group's, name their source "
                     + "topic with --to";
             findings.Add(new(
-                "dead-letters", topic.Name,
+                ConsumerDefinitions.DeadLetters, topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
                 $"{remedy}. The reasons are shown by", "dead-letters", "list", topic.Name, "--by-reason"));
         }
@@ -151,9 +149,10 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
             + "sooner";
         var text = $"{topic} has deleted up to {MessageFormat.Count(count, "record")} that group {group} had not read";
         return isStopped
-            ? new("records-missed", group, text, $"{prevention}. Have the group continue at the oldest record that is left",
-                ResetIntoLog(group, topic))
-            : new("records-missed", group, text, $"{prevention}; its retention is shown by", "topics", "describe", topic);
+            ? new(
+                ConsumerDefinitions.RecordsMissed, group, text,
+                $"{prevention}. Have the group continue at the oldest record that is left", ResetIntoLog(group, topic))
+            : new(ConsumerDefinitions.RecordsMissed, group, text, $"{prevention}; its retention is shown by", "topics", "describe", topic);
     }
 
     /// <param name="isLossKnown">An alarm has the first lost offset.</param>
@@ -163,9 +162,12 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var text = $"group {group} has committed offset {committed.Offset} in {committed.Partition}, which ends at {end}: it will skip "
             + "the records that are written up to there";
         return isLossKnown
-            ? new("offset-past-end", group, text, "stop its consumers, and go back to the first lost offset of each partition",
+            ? new(
+                ConsumerDefinitions.OffsetPastEnd, group, text,
+                "stop its consumers, and go back to the first lost offset of each partition",
                 "groups", "reset-offsets", group, "--before-loss", "--execute")
-            : new("offset-past-end", group, text,
+            : new(
+                ConsumerDefinitions.OffsetPastEnd, group, text,
                 "stop its consumers, and go back to the end; if records were written since a loss, go back further with --by -N",
                 ResetIntoLog(group, topic));
     }
@@ -183,9 +185,9 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var detail = uncommitted.Length == 0 ? ""
             : $", {uncommitted.Sum(each => each.Unread)} of them in {MessageFormat.Count(uncommitted.Length, "partition")} "
                 + "without a commit";
-        return new("nobody-reads", group.GroupId,
-            $"group {group.GroupId} has no members, and is {unread} behind in {topic}{detail}",
-            "start its consumers; if it is not needed any more", "groups", "delete", group.GroupId);
+        return ConsumerDefinitions.NoConsumers.FindingOf(
+            group.GroupId, $"group {group.GroupId} has no members, and is {unread} behind in {topic}{detail}",
+            "groups", "delete", group.GroupId);
     }
 
     /// <summary>The offsets between each group's commits and the log starts.</summary>

@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 
@@ -14,12 +15,8 @@ internal static class LinkChecks
             { Relay: { } relay } => (Severity.Warning, $"node {relay} relays the traffic"),
             _ => (Severity.Problem, "no node can relay the traffic, so replication and transactions between them stall"),
         };
-        return new Finding(
-            link.IsAkkaPort ? "akka-link-broken" : "kafka-link-broken", $"{node}",
-            $"node {node} cannot reach the {(link.IsAkkaPort ? "Akka" : "Kafka")} port of node {link.Node} ({link.Address}): {effect}",
-            "check the network and the firewalls between the two nodes, and check again", "doctor")
-        {
-            Severity = severity,
-        };
+        var (check, port) = link.IsAkkaPort ? (NodeDefinitions.AkkaLinkBroken, "Akka") : (NodeDefinitions.KafkaLinkBroken, "Kafka");
+        var text = $"node {node} cannot reach the {port} port of node {link.Node} ({link.Address}): {effect}";
+        return check.FindingOf($"{node}", text) with { Severity = severity };
     });
 }

@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
@@ -17,33 +18,31 @@ internal static class NodeChecks
         if (cluster.Controller == NodeId.None)
         {
             yield return new(
-                "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
+                NodeDefinitions.NoMetadataLeader, "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
                 sample.Absent.ToArray() is [_, ..] absent
                     ? $"start {MessageFormat.Nodes(absent)} (if most are gone for good or have lost their data, see "
                         + "`actorbroker-node force-new-quorum`), and check again"
-                : "all nodes respond: check again in a moment, and then see their logs", "doctor");
+                : "all nodes respond: check again in a moment, and then see their logs",
+                "doctor");
         }
 
         if (sample.State.RollbackRelease is { } previous)
         {
-            yield return new(
-                "upgrade-pending", "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
-                "once all nodes are upgraded and you no longer need a rollback, finalize it", "cluster", "upgrade", "finalize");
+            yield return NodeDefinitions.UpgradePending.FindingOf(
+                "", $"the upgrade is not finalized: new features wait, and nodes can return to {previous}",
+                "cluster", "upgrade", "finalize");
         }
 
         if (cluster.Nodes.Length == 2)
         {
-            yield return new(
-                "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster",
-                "nodes");
+            yield return NodeDefinitions.TwoNodes.FindingOf("", "two nodes have no majority when one is down", "cluster", "nodes");
         }
 
         if (security is { UsesTls: false, Mechanism: null }
             && cluster.Nodes.FirstOrDefault(node => !TransportSecurity.IsLoopback(node.Host)) is { } open)
         {
-            yield return new(
-                "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
-                "generate certificates and settings to secure it",
+            yield return NodeDefinitions.Unsecured.FindingOf(
+                "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
                 ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
 
@@ -55,15 +54,12 @@ internal static class NodeChecks
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
         {
-            yield return new("node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
-                "cluster", "decommission", id, "--wait");
+            yield return NodeDefinitions.NodeAway.FindingOf(id, $"{name} is offline", "cluster", "decommission", id, "--wait");
         }
         else if (sample.Unresponsive.TryGetValue(node.Id, out var failure))
         {
-            yield return new(
-                "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
-                "start it if it has just stopped; otherwise correct broker.kafka.advertised-host and -port, which are shown by",
-                "cluster", "nodes");
+            yield return NodeDefinitions.NodeSilent.FindingOf(
+                id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}", "cluster", "nodes");
         }
         else if (sample.State.Draining.Contains(node.Id))
         {
@@ -84,13 +80,12 @@ internal static class NodeChecks
         if (metrics.SlowDisk is { } slowDisk)
         {
             var (remedy, command) = DiskChecks.FixOrDrain(sample, node.Id, "check the disk with its data directory");
-            yield return new("slow-disk", id, $"{slowDisk}, so other nodes lead its partitions", remedy, command);
+            yield return new(StorageDefinitions.SlowDisk, id, $"{slowDisk}, so other nodes lead its partitions", remedy, command);
         }
 
         if (metrics.ClockProblem is { } clock)
         {
-            yield return new(
-                "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
+            yield return NodeDefinitions.WrongClock.FindingOf(id, clock);
         }
 
         foreach (var finding in OfLostObjects(metrics).Concat(DamageChecks.Of(node.Id, metrics))
@@ -104,8 +99,8 @@ internal static class NodeChecks
         {
             var (remedy, command) = DiskChecks.FixOrDrain(sample, node.Id, "fix the error that its log names, and they recover");
             yield return new(
-                "storage-error", id, $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error",
-                remedy, command);
+                StorageDefinitions.StorageError, id,
+                $"{name} has taken {MessageFormat.Count(failed, "partition")} offline after a storage error", remedy, command);
         }
     }
 
@@ -116,18 +111,16 @@ internal static class NodeChecks
         var id = $"{node}";
         if (held.Length == 0)
         {
-            return new(
-                "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain",
-                id, "--undo");
+            return NodeDefinitions.NodeDrained.FindingOf(id, $"{name} is drained, and holds nothing", "cluster", "drain", id, "--undo");
         }
 
         var isMoving = state.Reassignments.Any(move => move.From.Contains(node));
         return isMoving || held.Any(replicas => state.UsableNodes.Except(replicas).Any())
             ? new(
-                "node-draining", id, $"{name} is being drained, and still holds {count}", "wait for the reassignments", "cluster",
-                "drain", id, "--wait")
+                NodeDefinitions.NodeDraining, id, $"{name} is being drained, and still holds {count}", "wait for the reassignments",
+                "cluster", "drain", id, "--wait")
             : new(
-                "node-draining", id, $"{name} is drained, but keeps {count} that no other node can take",
+                NodeDefinitions.NodeDraining, id, $"{name} is drained, but keeps {count} that no other node can take",
                 "start another node, or return this one to service", "cluster", "drain", id, "--undo");
     }
 
@@ -135,9 +128,8 @@ internal static class NodeChecks
         from topic in metrics.Topics
         from replica in topic.Replicas
         where replica.LostObject is not null
-        select new Finding(
-            "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
-            "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
+        select StorageDefinitions.ObjectLost.FindingOf(
+            topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}");
 
     private static Finding? OfUploads(string id, string name, NodeMetrics metrics)
     {
@@ -146,10 +138,8 @@ internal static class NodeChecks
         var backlog = $"{MessageFormat.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
         return metrics.Alarms.Any(alarm => alarm.Kind == AlarmKinds.Rollback) ? null    // that finding has the remedy
             : metrics.ObjectStoreProblem is { } problem
-            ? new("object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
-                "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")
+            ? StorageDefinitions.ObjectStoreFailing.FindingOf(id, $"{name} cannot update the object store ({backlog}): {problem}")
             : lag <= UploadLagMax ? null
-            : new("upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
-                "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
+            : StorageDefinitions.UploadLag.FindingOf(id, $"{name} lags behind with its uploads: {backlog}", "top");
     }
 }

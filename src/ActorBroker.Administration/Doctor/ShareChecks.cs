@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages.Delivery;
 
@@ -37,7 +38,8 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
         {
             if (offsets.TryGetValue(progress.Partition, out var at) && progress.Offset - at.Start.Value >= window * 0.9)
             {
-                findings.Add(new("share-window-full", group,
+                findings.Add(new(
+                    ConsumerDefinitions.ShareWindowFull, group,
                     $"share group {group} waits for {progress.Partition}@{at.Start}: its lock window of {window} is nearly used up",
                     $"finish that record, or raise {ShareSettingNames.LocksMax}; the history is shown by", "why", "group", group));
             }
@@ -58,9 +60,9 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample sample, Cance
         var (problem, fix) = !settings.Contains(Accepts, StringComparer.OrdinalIgnoreCase) ? ("does not accept dead letters", Accepts)
             : settings.Any(IsCompaction) ? ("is compacted", "cleanup.policy=delete")
             : default;
-        return problem is null ? null : new("share-dead-letter-topic", group,
-            $"{topic} {problem}: failed records of share group {group} wait for it, and fill the lock window",
-            "alter the topic", "topics", "alter", topic, "--config", fix);
+        return problem is null ? null : ConsumerDefinitions.ShareDeadLetterTopic.FindingOf(
+            group, $"{topic} {problem}: failed records of share group {group} wait for it, and fill the lock window",
+            "topics", "alter", topic, "--config", fix);
 
         static bool IsCompaction(string setting) =>
             setting.StartsWith("cleanup.policy=", StringComparison.Ordinal) && setting.Contains("compact", StringComparison.Ordinal);

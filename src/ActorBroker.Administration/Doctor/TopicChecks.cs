@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
@@ -42,7 +43,7 @@ internal static class TopicChecks
             if (Setting(topic, KeyNames.Status) is { } status && status.StartsWith(KeyNames.MisplacedPrefix, StringComparison.Ordinal))
             {
                 yield return new(
-                    "misplaced-keys", topic.Name,
+                    TopicDefinitions.MisplacedKeys, topic.Name,
                     $"reads by key and conditional appends are refused, because {status[KeyNames.MisplacedPrefix.Length..]}",
                     $"turn the index off with this command. Then run `topics alter {topic.Name} --config {KeyNames.Index}=true --config "
                         + $"{KeyNames.Interrupted}=false`, which finds the right partitioner; if none fits, copy the topic",
@@ -53,7 +54,7 @@ internal static class TopicChecks
                 && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
             {
                 yield return new(
-                    "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
+                    ConsumerDefinitions.NoDeadLetterTopic, topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
                     $"if it was deleted by mistake, `trash restore {deadLetters}` brings its records back; otherwise create it",
                     "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
@@ -63,10 +64,9 @@ internal static class TopicChecks
 
         if (state.PartitionsShortOfNodes.Count() is > 0 and var lacking)
         {
-            yield return new(
-                "too-few-nodes", "",
-                $"{MessageFormat.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
-                "start another node, and watch the reassignment", "cluster", "describe");
+            yield return TopicDefinitions.TooFewNodes.FindingOf(
+                "", $"{MessageFormat.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
+                "cluster", "describe");
         }
 
         string? Setting(TopicDescription topic, string name) =>
@@ -86,9 +86,8 @@ internal static class TopicChecks
         if (topics is not [var first, ..]) return null;
 
         var others = topics.Length > 1 ? $", like {MessageFormat.Count(topics.Length - 1, "other topic")}," : "";
-        return new(
-            "unflushed-topic", first, $"{first}{others} has one replica and is not flushed: a power failure takes acknowledged records",
-            "set broker.log.flush-policy=before-ack on the node, or flush this topic before each acknowledgement",
+        return TopicDefinitions.UnflushedTopic.FindingOf(
+            first, $"{first}{others} has one replica and is not flushed: a power failure takes acknowledged records",
             "topics", "alter", first, "--config", "flush.policy=before-ack");
     }
 
@@ -100,17 +99,18 @@ internal static class TopicChecks
         var offline = topic.Partitions.Where(isOffline).ToArray();
         if (offline.Length > 0 && sample.State.LostTopics[topic.Name].ToArray() is [_, ..] nodesWithLostData)
         {
-            yield return new("records-lost", topic.Name,
+            yield return TopicDefinitions.RecordsLost.FindingOf(
+                topic.Name,
                 $"{PartOf(topic, offline.Length)} may have lost committed records with the data of "
                     + $"{MessageFormat.Nodes(nodesWithLostData)}, and "
                     + "is offline",
-                "if a volume was only not mounted, restart its node with it. Otherwise continue with the records that are left",
                 "topics", "elect", topic.Name, "--accept-loss");
         }
         else if (offline.Length > 0)
         {
             var down = sample.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
-            yield return new("offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
+            yield return new(
+                TopicDefinitions.Offline, topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
                 down.Length > 0
                     ? $"start {MessageFormat.Nodes(down)}; the replicas are shown by"
                     : "their nodes are online. If a replica is damaged, run `topics repair`, which combines what all replicas have. The "
@@ -125,30 +125,25 @@ internal static class TopicChecks
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
         if (led.Count(partition => partition.InSync.Length < Math.Min(minInSync, partition.Replicas.Length)) is > 0 and var refusing)
         {
-            yield return new(
-                "too-few-in-sync", topic.Name,
+            yield return TopicDefinitions.TooFewInSync.FindingOf(
+                topic.Name,
                 $"{PartOf(topic, refusing)}: fewer than {minInSync} replicas are in sync, and producers with acks=all are refused",
-                "repair any damage, and start the nodes that are down; or lower min.insync.replicas",
                 "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(
-                "under-replicated", topic.Name,
-                $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
-                "see which, and start its node if it is down", "topics", "describe", topic.Name)
-            {
-                Severity = isReassigning ? Advice : Warning,
-            };
+            yield return TopicDefinitions.UnderReplicated.FindingOf(
+                topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
+                "topics", "describe", topic.Name)
+                with { Severity = isReassigning ? Advice : Warning };
         }
 
         if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
             && partition.InSync.Contains(first) && CouldLead(first)) is > 0 and var other)
         {
-            yield return new(
-                "leader-not-preferred", topic.Name,
-                $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
-                "elect the preferred leaders now", "topics", "elect", topic.Name);
+            yield return TopicDefinitions.LeaderNotPreferred.FindingOf(
+                topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
+                "topics", "elect", topic.Name);
         }
 
         // Being in the ISR is not enough: a node that has just failed is still listed there, and a node of a lower rank transfers its
@@ -167,25 +162,24 @@ internal static class TopicChecks
             ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
         if (minInSync > replicas)
         {
-            yield return new("min-in-sync-unreachable", topic.Name,
+            yield return TopicDefinitions.MinInSyncUnreachable.FindingOf(
+                topic.Name,
                 $"{topic.Name} has {MessageFormat.Count(replicas, "replica")} and {MinInSync}={minInSync}: writes get fewer copies than "
                     + "configured",
-                "raise the replication factor, or lower the setting", lower);
+                lower);
         }
         else if (minInSync == replicas && replicas >= 3)
         {
-            yield return new(
-                "min-in-sync-all", topic.Name,
-                $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
-                "require only a majority", lower);
+            yield return TopicDefinitions.MinInSyncAll.FindingOf(
+                topic.Name,
+                $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers", lower);
         }
 
         if (replicas < 3 && !topic.IsInternal && state.UsableNodes.Count() >= 3)
         {
-            yield return new(
-                "few-replicas", topic.Name,
-                $"{topic.Name} has {MessageFormat.Count(replicas, "replica")}: it does not survive the loss of a node",
-                "raise the replication factor to 3", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
+            yield return TopicDefinitions.FewReplicas.FindingOf(
+                topic.Name, $"{topic.Name} has {MessageFormat.Count(replicas, "replica")}: it does not survive the loss of a node",
+                "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
         }
     }
 }

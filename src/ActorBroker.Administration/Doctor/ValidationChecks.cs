@@ -1,3 +1,4 @@
+using ActorBroker.Administration.Doctor.Catalog;
 using ActorBroker.Client;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
@@ -28,10 +29,9 @@ internal static class ValidationChecks
         group client by client.Topic into topic
         let rejected = topic.Sum(client => client.Rejected)
         let stored = topic.Sum(client => client.Violations) - rejected
-        select new Finding(
-            "schema-violations", topic.Key,
-            $"{topic.Key} receives records that fail schema validation: {stored} stored, {rejected} rejected",
-            "correct the producers or the schema; the producers and the reasons are shown by", "lineage", topic.Key);
+        select TopicDefinitions.SchemaViolations.FindingOf(
+            topic.Key, $"{topic.Key} receives records that fail schema validation: {stored} stored, {rejected} rejected",
+            "lineage", topic.Key);
 
     private static bool TurnsValidationOn(ConfigEntry setting) =>
         setting is { Name: ValidationNames.Key or ValidationNames.Value, Value: not "off" };

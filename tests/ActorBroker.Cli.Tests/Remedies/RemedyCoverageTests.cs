@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 using ActorBroker.Administration.Doctor;
 using ActorBroker.Tests.Conventions;
@@ -20,6 +21,15 @@ public sealed partial class RemedyCoverageTests
         var violations = Violations([.. reported], [.. tested], [.. Untestable.Keys]);
 
         Assert.True(violations.Length == 0, string.Join('\n', violations));
+    }
+
+    [Fact]
+    public void Each_definition_is_listed_in_the_catalogue()
+    {
+        var defined = typeof(CheckCatalog).Assembly.GetTypes().SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
+            .Where(field => field.FieldType == typeof(CheckDefinition)).Select(field => ((CheckDefinition)field.GetValue(null)!).Name);
+
+        Assert.Equal(defined.Order(), CheckCatalog.All.Select(check => check.Name).Order());
     }
 
     [Theory]
