@@ -53,8 +53,6 @@ internal static class NodeAlarms
     {
         EntryId = objects.Id,
         Kind = AlarmKinds.UnknownObjects,
-        PartitionIndex = -1,
-        EndOffset = -1,
         Text = objects.Text,
     };
 

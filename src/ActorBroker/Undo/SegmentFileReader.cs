@@ -5,7 +5,7 @@ using ActorBroker.Storage.Disposal;
 namespace ActorBroker.Undo;
 
 /// <summary>Reads batches from the segment files of a directory that takes no appends, and needs no index.</summary>
-/// <remarks>Owner: <see cref="TrashActor"/>.</remarks>
+/// <remarks>Owner: <see cref="TrashReader"/>.</remarks>
 internal sealed class SegmentFileReader(ILogFiles files, TrashFolder trash)
 {
     /// <summary>With its headers, a response still fits a pooled buffer of 4 MiB.</summary>

@@ -11,7 +11,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 namespace ActorBroker.Undo;
 
 /// <summary>Measures what the entries of the trash take on this node. It changes no file, and reads only the end of each log.</summary>
-/// <remarks>Owner: <see cref="TrashActor"/>.</remarks>
+/// <remarks>Owner: <see cref="TrashReader"/>.</remarks>
 internal sealed class TrashSizes(NodeId self, NodeStorage storage)
 {
     private const long Unknown = -1;

@@ -8,7 +8,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 namespace ActorBroker.Undo;
 
 /// <summary>What one node can read of a partition in the trash: removed segments, then the last local log, and the object store.</summary>
-/// <remarks>Owner: <see cref="TrashActor"/>. Each method uses the disk only before its first await.</remarks>
+/// <remarks>Owner: <see cref="TrashReader"/>. Each method uses the disk only before its first await.</remarks>
 /// <param name="Removed">The directory of removed segments; null for data that was set aside.</param>
 /// <param name="Log">The directory of the log, which exists only if the topic is deleted.</param>
 /// <param name="Objects">Null if the topic was not tiered.</param>
