@@ -31,6 +31,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly UpgradeManager _upgrades;
     private readonly TrashManager _trash;
     private readonly HiddenTopicManager _hidden;
+    private readonly TrashExpiry _trashExpiry;
     private readonly IsrManager _isr;
     private readonly ReassignmentManager _reassignments;
     private readonly UncleanElectionManager _uncleanElections;
@@ -53,6 +54,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _upgrades = new UpgradeManager(this);
         _trash = new TrashManager(this);
         _hidden = new HiddenTopicManager(this);
+        _trashExpiry = new TrashExpiry(this, _hidden);
         _isr = new IsrManager(this, AwaitsVote);
         _reassignments = new ReassignmentManager(this);
         _uncleanElections = new UncleanElectionManager(this);
@@ -245,8 +247,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _progress.OnTick(Now);
         _registry.OnTick();
         _upgrades.Advance();
-        _trash.OnTick();
-        _hidden.OnTick();
+        _trashExpiry.OnTick();
         _isr.OnTick();
         _reassignments.OnTick();
         _uncleanElections.OnTick();

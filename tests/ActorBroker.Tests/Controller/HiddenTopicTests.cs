@@ -13,12 +13,14 @@ public sealed class HiddenTopicTests
 
     private readonly FakeMetadataLeader _leader = new();
     private readonly HiddenTopicManager _hidden;
+    private readonly TrashExpiry _expiry;
 
     public HiddenTopicTests()
     {
         _leader.Settings = _leader.Settings with { Cluster = _leader.Settings.Cluster with { TrashRetention = TimeSpan.FromDays(1) } };
         _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         _hidden = new HiddenTopicManager(_leader);
+        _expiry = new TrashExpiry(_leader, _hidden);
     }
 
     [Fact]
@@ -76,7 +78,7 @@ public sealed class HiddenTopicTests
         Guid[] ids = [_leader.GivenReplicatedTopic("a", 100, 1), _leader.GivenReplicatedTopic("b", 100, 1)];
         _leader.Given(new TopicHidden(ids[0], 1, Never), new TopicHidden(ids[1], 2, Never));
 
-        _hidden.OnTick();
+        _expiry.OnTick();
         _leader.Commit();
 
         Assert.Equal([TopicFate.Deleted, TopicFate.Exists], ids.Select(_leader.Committed.FateOf));

@@ -10,12 +10,14 @@ public sealed class TrashManagerTests
 {
     private readonly FakeMetadataLeader _leader = new();
     private readonly TrashManager _trash;
+    private readonly TrashExpiry _expiry;
     private readonly Guid _orders;
 
     public TrashManagerTests()
     {
         _leader.Settings = _leader.Settings with { Cluster = _leader.Settings.Cluster with { TrashRetention = TimeSpan.FromDays(1) } };
         (_trash, _orders) = (new TrashManager(_leader), _leader.GivenTopic("orders", 1));
+        _expiry = new TrashExpiry(_leader, new HiddenTopicManager(_leader));
         _leader.Given(new ClusterUpgraded(BrokerRelease.Current.Version));
         _leader.Given(new NodeSettingsDeclared(1, Retention(5000)), new NodeSettingsDeclared(2, Retention(1000)));
     }
@@ -76,7 +78,7 @@ public sealed class TrashManagerTests
     private TopicFate FateAfterTick()
     {
         _leader.Now += TimeSpan.FromMinutes(1);
-        _trash.OnTick();
+        _expiry.OnTick();
         _leader.Commit();
         var bytes = new MetadataSnapshot(0, [], _leader.ProposedState.ToSnapshot()).ToBytes();
         return MetadataState.From(MetadataSnapshot.Read(bytes, "snapshot").State, 0).Image.FateOf(_orders);

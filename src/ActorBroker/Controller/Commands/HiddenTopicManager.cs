@@ -26,17 +26,10 @@ internal sealed record PurgeTopics(
 /// <summary>On the metadata leader: hides deleted topics, undeletes them, and purges them. Each of these is one record.</summary>
 internal sealed class HiddenTopicManager(IMetadataLeader leader)
 {
-    /// <summary>Beyond this many deleted topics, the oldest leave the trash early.</summary>
-    public const int DeletedMax = DeletedTopics.CountMax / 2;
-
     /// <summary>Keeps the metadata record small.</summary>
     public const int PurgedAtOnceMax = 500;
 
     private const int NamedLossesMax = 5;
-
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-
-    private TimeSpan _nextCheck;
 
     private ClusterImage Image => leader.ProposedState.Image;
 
@@ -85,33 +78,10 @@ internal sealed class HiddenTopicManager(IMetadataLeader leader)
         Purge(topics, command.Reason, isCommitted => leader.Reply(sender, isCommitted ? reply : CommandOutcomes.Unknown(command)));
     }
 
-    public void OnTick()
+    public void Purge(TopicImage[] topics, string reason, Action<bool> then)
     {
-        if (Image.Hidden is null || leader.Now < _nextCheck)
-        {
-            return;
-        }
+        Check.That(Array.TrueForAll(topics, topic => topic.IsHidden));
 
-        _nextCheck = leader.Now + CheckInterval;
-        var (nowMs, topics, partitions) = (RetentionTime.Of(leader.Settings.Clock).DeletionMs, 0, 0);
-        List<TopicImage> due = [];
-        foreach (var topic in Image.HiddenTopics.OrderByDescending(topic => (topic.Deletion!.AtMs, topic.Id)))
-        {
-            (topics, partitions) = (topics + 1, partitions + topic.Partitions.Length);
-            var isExcess = topics > DeletedMax || (topics > 1 && partitions > leader.Settings.PartitionsTotalMax);
-            if (isExcess || topic.Deletion!.ExpiresAtMs <= nowMs) due.Add(topic);
-        }
-
-        // A topic stays while a copy of it is unfinished.
-        var sources = due.Count == 0 ? [] : Image.Topics.Values.Select(TrashEntry.RestoredInto).ToHashSet();
-        if (due.Where(topic => !sources.Contains(topic.Name)).Take(PurgedAtOnceMax).ToArray() is [_, ..] purged)
-        {
-            Purge(purged, "it has expired, or the trash is at its limit", _ => { });
-        }
-    }
-
-    private void Purge(TopicImage[] topics, string reason, Action<bool> then)
-    {
         // What a shortened retention has removed from a topic cannot be restored without the topic.
         Guid[] shortened = [.. topics.Select(topic => topic.Id).Where(Image.Trash.ContainsKey)];
         IMetadataEvent[] entries = shortened.Length > 0 ? [new TrashPurged(shortened)] : [];

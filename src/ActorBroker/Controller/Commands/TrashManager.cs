@@ -13,14 +13,10 @@ internal sealed record ChangeTrash(
     [property: JsonPropertyName("Purged")] TrashPurged? Purged = null,
     [property: JsonPropertyName("Trimmed")] TrashTrimmed? Trimmed = null) : IControllerCommand;
 
-/// <summary>On the metadata leader: gives an entry in the trash to each topic whose retention a change shortens, and ends the entries
-/// that expire. <see cref="HiddenTopicManager"/> has the deleted topics.</summary>
+/// <summary>On the metadata leader: gives an entry in the trash to each topic whose retention a change shortens.
+/// <see cref="HiddenTopicManager"/> has the deleted topics, and <see cref="TrashExpiry"/> ends both.</summary>
 internal sealed class TrashManager(IMetadataLeader leader)
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-
-    private TimeSpan _nextCheck;
-
     /// <summary>The times of an entry that is made now; null if the cluster keeps no trash.</summary>
     public static (long AtMs, long ExpiresAtMs)? LifetimeOfEntry(IMetadataLeader leader)
     {
@@ -42,26 +38,21 @@ internal sealed class TrashManager(IMetadataLeader leader)
     public IReadOnlyList<IMetadataEvent> WithEntries(IReadOnlyList<IMetadataEvent> events)
     {
         var before = leader.ProposedState.Image;
-        var changesDefaults = events.Any(change => change is TopicConfigured { Name: "" } or NodeSettingsDeclared or NodeRemoved);
-        var configured = events.OfType<TopicConfigured>().Select(change => before.Topic(change.Name));
-        TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : configured.OfType<TopicImage>()];
+        var changesDefaults = events.Any(ChangesDefaults);
+        TopicImage[] affected = [.. changesDefaults ? before.Topics.Values : ConfiguredBy(events, before)];
         if (affected.Length == 0 || LifetimeOfEntry(leader) is not var (atMs, untilMs))
         {
             return events;
         }
 
         var after = leader.ProposedState.Apply(events, before.Version).Image;
-        var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
+        var shortened = FindShortened(affected, before, after);
+        if (shortened.Length == 0)
+        {
+            return events;
+        }
 
-        // An entry needs the earlier defaults, and in the first moments of a new or migrated cluster no node has declared them.
-        IMetadataEvent[] own =
-            before.Agreed.Nodes.IsEmpty ? [new NodeSettingsDeclared(leader.Settings.Node.Id.Value, leader.Settings.Declared)] : [];
-        return affected.Where(LosesRecords).Select(topic => topic.Id).Order().ToArray() is [_, ..] ids
-            ? [.. own, new TopicsTrashed(ids, atMs, untilMs, changesDefaults), .. events]
-            : events;
-
-        bool LosesRecords(TopicImage topic) => !BypassesTrash(topic, before) && after.Topic(topic.Id) is { } changed
-            && KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs));
+        return [.. MissingDefaults(before), new TopicsTrashed(shortened, atMs, untilMs, changesDefaults), .. events];
     }
 
     public void Execute(ChangeTrash command, CommandSender sender)
@@ -70,32 +61,30 @@ internal sealed class TrashManager(IMetadataLeader leader)
         RestoreCommands.Commit(leader, [.. events.OfType<IMetadataEvent>()], command.Id, sender);
     }
 
-    public void OnTick()
-    {
-        var image = leader.ProposedState.Image;
-        if (image.Trash.IsEmpty || leader.Now < _nextCheck)
-        {
-            return;
-        }
+    private static bool ChangesDefaults(IMetadataEvent change) =>
+        change is TopicConfigured { Name: "" } or NodeSettingsDeclared or NodeRemoved;
 
-        _nextCheck = leader.Now + CheckInterval;
-        var nowMs = RetentionTime.Of(leader.Settings.Clock).DeletionMs;
-        if (image.Trash.Values.Where(entry => entry.ExpiresAtMs <= nowMs).ToArray() is not [_, ..] expired)
-        {
-            return;
-        }
-
-        // An entry stays while its restore is unfinished.
-        var sources = image.Topics.Values.Select(TrashEntry.RestoredInto).ToHashSet();
-        if (expired.Where(each => !sources.Contains(each.Id)).Select(each => each.TopicId).ToArray() is [_, ..] ids)
-        {
-            leader.Propose([new TrashPurged([.. ids.Order()])]);
-        }
-    }
+    private static IEnumerable<TopicImage> ConfiguredBy(IReadOnlyList<IMetadataEvent> events, ClusterImage image) =>
+        events.OfType<TopicConfigured>().Select(change => image.Topic(change.Name)).OfType<TopicImage>();
 
     /// <summary>A linked topic has had its source's retention, so its promotion shortens nothing.</summary>
     private static bool KeepsLess(TopicSettings before, TopicSettings after) => !before.Link.IsLinked
         && (after.AgeMax < (before.AgeMax ?? TimeSpan.MaxValue) || after.BytesMax < (before.BytesMax ?? long.MaxValue));
+
+    /// <returns>The IDs of the topics that keep less after the change, in order.</returns>
+    private Guid[] FindShortened(TopicImage[] topics, ClusterImage before, ClusterImage after)
+    {
+        var (oldDefaults, newDefaults) = (DefaultsIn(before), DefaultsIn(after));
+        return [.. topics.Where(topic => !BypassesTrash(topic, before)).Where(IsShortened).Select(topic => topic.Id).Order()];
+
+        bool IsShortened(TopicImage topic) =>
+            after.Topic(topic.Id) is { } changed && KeepsLess(oldDefaults.With(topic.Configs), newDefaults.With(changed.Configs));
+    }
+
+    /// <summary>An entry needs the earlier defaults, and in the first moments of a new or migrated cluster no node has declared them.
+    /// </summary>
+    private IMetadataEvent[] MissingDefaults(ClusterImage image) =>
+        image.Agreed.Nodes.IsEmpty ? [new NodeSettingsDeclared(leader.Settings.Node.Id.Value, leader.Settings.Declared)] : [];
 
     private TopicSettings DefaultsIn(ClusterImage image) => leader.Settings.Defaults.With(image.AllDefaults);
 }
