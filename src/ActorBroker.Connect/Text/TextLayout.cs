@@ -13,6 +13,8 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
     /// <summary>Whether records are JSON values that may span or share lines.</summary>
     public bool HasJsonValues { get; private init; }
 
+    private bool HasHeader => Options.Columns.Count == 0 || Options.HeaderRow is not null;
+
     /// <param name="isFinal">Whether the input ends with <paramref name="head"/>.</param>
     /// <param name="isIdle">Whether the input has stopped growing, so that waiting would reveal no more.</param>
     /// <returns>Null if more input is needed.</returns>
@@ -54,6 +56,24 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
 
     private TextLayout? WithTable(ReadOnlySpan<byte> head, bool isFinal, bool isIdle)
     {
+        var samples = SampleEachSeparator(head, isFinal);
+        if (!isIdle && !samples.TrueForAll(HasEnoughRows)) return null;
+        var sample = CsvSample.Best(samples);
+        if (HasHeader && sample.Rows.Length == 0)
+        {
+            if (head.Length <= Options.LineMax) return null;
+            throw new FormatException($"has no header in its first {Options.LineMax} bytes (line-max)");
+        }
+
+        var header = HasHeader ? ReadableHeaderOf(sample) : null;
+        sample.Table.NameColumns(header?.Text, Options.Columns);
+        sample.Table.HasTrailingSeparators = header is not null && sample.Rows.Where(row => row.Number > header.Number)
+            .All(row => row.Fields is [.., ""] && row.Fields.Length == header.Fields.Length + 1);
+        return this with { Table = sample.Table, HeaderRow = header?.Number, First = header?.End ?? First };
+    }
+
+    private List<CsvSample> SampleEachSeparator(ReadOnlySpan<byte> head, bool isFinal)
+    {
         var units = UnitsOf(head[First..]);
         var given = Options.Separator ?? (Sample(new(','), head, units, isFinal) is [var top, ..] ? CsvTable.HintOf(top.Text) : null);
         List<CsvSample> samples = [];
@@ -62,31 +82,21 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
             samples.Add(new(table, Sample(table, head, units, isFinal), Options));
         }
 
-        // Recognizing a header takes at least one more row to compare it with.
-        var hasHeader = Options.Columns.Count == 0 || Options.HeaderRow is not null;
-        var rows = samples.Min(each => each.Rows.SkipWhile(row => row.Text.StartsWith("# ", StringComparison.Ordinal)).Count());
-        if (!isIdle && rows < (hasHeader && Options.HeaderRow is null ? 2 : 1)) return null;
-        var sample = CsvSample.Best(samples);
-        if (hasHeader && sample.Rows.Length == 0)
-        {
-            return head.Length <= Options.LineMax
-                ? null
-                : throw new FormatException($"has no header in its first {Options.LineMax} bytes (line-max)");
-        }
-
-        var header = hasHeader ? sample.FindHeader() : null;
-        if (header is { IsDecodable: false }) throw new FormatException(Options.NotIn(Encoding));
-        if (header is { Fields: [] })
-        {
-            throw new FormatException(
-                $"has a quote out of place in its header, row {header.Number}: fix it, or see {Options.Prefix}separator");
-        }
-
-        sample.Table.NameColumns(header?.Text, Options.Columns);
-        sample.Table.HasTrailingSeparators = header is not null && sample.Rows.Where(row => row.Number > header.Number)
-            .All(row => row.Fields is [.., ""] && row.Fields.Length == header.Fields.Length + 1);
-        return this with { Table = sample.Table, HeaderRow = header?.Number, First = header?.End ?? First };
+        return samples;
     }
+
+    /// <summary>Recognizing a header takes at least one more row to compare it with.</summary>
+    private bool HasEnoughRows(CsvSample sample) =>
+        sample.Rows.SkipWhile(row => row.Text.StartsWith("# ", StringComparison.Ordinal)).Count()
+        >= (HasHeader && Options.HeaderRow is null ? 2 : 1);
+
+    private SampleRow ReadableHeaderOf(CsvSample sample) => sample.FindHeader() switch
+    {
+        { IsDecodable: false } => throw new FormatException(Options.NotIn(Encoding)),
+        { Fields: [], Number: var row } =>
+            throw new FormatException($"has a quote out of place in its header, row {row}: fix it, or see {Options.Prefix}separator"),
+        var header => header,
+    };
 
     private List<SampleRow> Sample(CsvTable table, ReadOnlySpan<byte> head, ReadOnlySpan<byte> units, bool isFinal)
     {

@@ -36,27 +36,47 @@ internal sealed class BatchValidatorActor : ReceiveActor
     private void Step()
     {
         var batch = _batches.Peek();
-        var (command, waited) = (batch.Command, _node.Clock.GetElapsedTime(batch.ArrivedAt));
-        if (!command.Settings.IsOn)
+        if (!batch.Command.Settings.IsOn)
         {
             Accept(batch);    // it has only waited for earlier batches
         }
-        else if (waited > (command.Settings.OnlyWarns ? command.Timeout / 2 : command.Timeout))
+        else if (HasTimedOut(batch))
         {
-            GiveUp(batch, $"schema validation did not end within {command.Timeout.TotalMilliseconds} ms");
+            GiveUp(batch, $"schema validation did not end within {batch.Command.Timeout.TotalMilliseconds} ms");
         }
-        else if (_current is null && (Later(batch) ?? _node.Registry.Recent()) is var view && view?.Catalog is null)
+        else if (_current is null)
         {
-            AwaitRegistry(batch, view);
+            Begin(batch);
         }
         else
         {
-            Run(batch, _current ??= new(command, _node.Registry.Last!, _node.Clock));
+            Run(batch, _current);
         }
     }
 
+    /// <summary>A topic that only warns leaves half of the time for storing the batch unchecked.</summary>
+    private bool HasTimedOut(QueuedBatch batch)
+    {
+        var timeout = batch.Command.Settings.OnlyWarns ? batch.Command.Timeout / 2 : batch.Command.Timeout;
+        return _node.Clock.GetElapsedTime(batch.ArrivedAt) > timeout;
+    }
+
+    private void Begin(QueuedBatch batch)
+    {
+        var view = ReadAfterArrival(batch) ?? _node.Registry.Recent();
+        if (view?.Catalog is null)
+        {
+            AwaitRegistry(batch, view);
+            return;
+        }
+
+        _current = new(batch.Command, _node.Registry.Last!, _node.Clock);
+        Run(batch, _current);
+    }
+
     /// <summary>The last view, if its read began after the batch arrived.</summary>
-    private RegistryView? Later(QueuedBatch batch) => _node.Registry.Last is { } view && view.Read > batch.ReadsBefore ? view : null;
+    private RegistryView? ReadAfterArrival(QueuedBatch batch) =>
+        _node.Registry.Last is { } view && view.Read > batch.ReadsBefore ? view : null;
 
     private void Run(QueuedBatch batch, BatchValidation validation)
     {

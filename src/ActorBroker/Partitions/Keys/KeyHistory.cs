@@ -9,36 +9,22 @@ internal static class KeyHistory
     /// <summary>The records from a version on, oldest first. One that is gone must not be read.</summary>
     public static IEnumerable<(KeyEntry Entry, long Version, bool IsGone)> Read(KeyedLog keys, TieredLog tier, KeyHash key, long from)
     {
-        var (rank, shift, exactEarly) = (from, 0L, -1L);
-
-        // Where compaction has been, a record may outlive its successors in the other tier, and counting back would misnumber it. It is
-        // superseded, so it is left out as if it had been removed.
-        var exactFrom = keys.MayBeCompacted ? Math.Max(keys.CleanedTo, tier.LocalStart.Value) : 0;
-        if (keys.Index.TryFindLast(key, EntryFilter.Committed with { RankEnd = 0 }, out var early))
-        {
-            // This replica has counted the early records that it has. The first version that was written down tells how many there were.
-            exactEarly = early.Offset;
-            foreach (var later in keys.Index.Read(key, 0).Take(1))
-            {
-                exactEarly = later.Is(KeyEntryKind.Carried) ? early.Offset : -1;
-                shift = later.Version - (later.Is(KeyEntryKind.Carried) ? 0 : 1) - early.Version;
-            }
-
-            rank = from <= early.Version + shift ? KeyEntry.EarlyRank(Math.Max(0, from - shift)) : from;
-        }
-
+        var early = EarlyRecords.Of(keys.Index, key);
         var counted = keys.MayBeCompacted ? new CountedVersions(keys.Index, key) : null;
+        var compactedEnd = keys.MayBeCompacted ? Math.Max(keys.CleanedTo, tier.LocalStart.Value) : 0;
+        var rank = early.RankOf(from);
+        var versionMin = from;
         foreach (var entry in keys.Index.Read(key, counted?.FirstRank(rank) ?? rank))
         {
-            var version = entry.Is(KeyEntryKind.Early) ? entry.Version + shift : counted?.VersionOf(entry) ?? entry.Version;
-            if (version < from || entry.Is(KeyEntryKind.Carried))
+            var version = entry.Is(KeyEntryKind.Early) ? early.VersionOf(entry) : counted?.VersionOf(entry) ?? entry.Version;
+            if (version < versionMin || entry.Is(KeyEntryKind.Carried))
             {
                 continue;
             }
 
-            from = version + 1;
-            yield return (entry, version, entry.Offset < tier.Start.Value
-                || (entry.Is(KeyEntryKind.Early) && entry.Offset < exactFrom && entry.Offset != exactEarly));
+            versionMin = version + 1;
+            var isDeleted = entry.Offset < tier.Start.Value;
+            yield return (entry, version, isDeleted || early.MayBeMisnumbered(entry, compactedEnd));
         }
     }
 

@@ -101,6 +101,39 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         }
     }
 
+    private static Refusal? CheckLimits(DeleteRecordsRequest.EraseCommand command) =>
+        command is { Keys.Count: > 0 and <= KeyNames.ErasedPerRequestMax, ThroughVersion: > 0 }
+            ? null
+            : new(ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher");
+
+    private static Refusal? CheckWritable(string name, TopicSettings settings)
+    {
+        if (TopicNames.IsInternal(name)) return new(ErrorCode.InvalidTopicException, $"{name} is an internal topic");
+        if (settings.Link.WhyReadOnly(name) is { } readOnly) return new(ErrorCode.InvalidRequest, readOnly);
+        return null;
+    }
+
+    private static Refusal? CheckIndex(string name, TopicImage topic, TopicSettings settings)
+    {
+        if (!KeySettings.IsIndexedIn(topic.Configs))
+        {
+            return new(ErrorCode.InvalidConfig, $"topic {name} has no key index: set {KeyNames.Index}=true");
+        }
+
+        var keys = settings.Keys;
+        if (keys.IsMisplaced) return new(ErrorCode.InvalidConfig, KeySettings.ProblemIn(name, keys.Status));
+        if (keys.IsChecking || !keys.IsIndexed) return new(ErrorCode.OffsetNotAvailable, KeySettings.WhyChecking);
+        return null;
+    }
+
+    private static Refusal? CheckPlacement(DeleteRecordsRequest.EraseCommand command, TopicImage topic, int partition)
+    {
+        var partitioner = KeySettings.PartitionerIn(topic.Configs) ?? KeyNames.Murmur2Partitioner;
+        return command.Keys.TrueForAll(each => KeyPartitioner.PartitionOf(partitioner, each.Key.Span, topic.Partitions.Length) == partition)
+            ? null
+            : new(ErrorCode.InvalidRecord, $"{partitioner} puts a key in another partition");
+    }
+
     private void Erase(ClusterImage image, TopicPartition name, DeleteRecordsRequest.EraseCommand command)
     {
         if (Request.Node.Partitions.FindAnyLeader(name) is not { IsOffline: false } route || image.Topic(route.TopicId) is not { } topic)
@@ -110,19 +143,9 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
             return;
         }
 
-        var (keys, partitioner) = (route.Settings.Keys, KeySettings.PartitionerIn(topic.Configs) ?? KeyNames.Murmur2Partitioner);
-        var (error, reason) = command is not { Keys.Count: > 0 and <= KeyNames.ErasedPerRequestMax, ThroughVersion: > 0 }
-                ? (ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher")
-            : TopicNames.IsInternal(name.Topic) ? (ErrorCode.InvalidTopicException, $"{name.Topic} is an internal topic")
-            : route.Settings.Link.WhyReadOnly(name.Topic) is { } readOnly ? (ErrorCode.InvalidRequest, readOnly)
-            : !KeySettings.IsIndexedIn(topic.Configs)
-                ? (ErrorCode.InvalidConfig, $"topic {name.Topic} has no key index: set {KeyNames.Index}=true")
-            : keys.IsMisplaced ? (ErrorCode.InvalidConfig, KeySettings.ProblemIn(name.Topic, keys.Status))
-            : keys.IsChecking || !keys.IsIndexed ? (ErrorCode.OffsetNotAvailable, KeySettings.WhyChecking)
-            : command.Keys.Exists(each => KeyPartitioner.PartitionOf(partitioner, each.Key.Span, topic.Partitions.Length) != name.Partition)
-                ? (ErrorCode.InvalidRecord, $"{partitioner} puts a key in another partition")
-            : (ErrorCode.None, null);
-        if (error != ErrorCode.None)
+        var refusal = CheckLimits(command) ?? CheckWritable(name.Topic, route.Settings) ?? CheckIndex(name.Topic, topic, route.Settings)
+            ?? CheckPlacement(command, topic, name.Partition);
+        if (refusal is var (error, reason))
         {
             Refuse(error, reason);
             return;
@@ -187,4 +210,6 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         _response.Topics.ForEach(topic => topic.Partitions.ForEach(each => each.ErrorCode = (short)error));
         Result.Reason = reason;
     }
+
+    private sealed record Refusal(ErrorCode Error, string? Reason);
 }
