@@ -14,7 +14,7 @@ namespace ActorBroker.Partitions.Hosting;
 /// <remarks>Owner: <see cref="PartitionShardActor"/>.</remarks>
 /// <param name="generation">How many times the shard has failed and been replaced.</param>
 internal sealed class PartitionRegistry(
-    IActorContext host, HostedNode node, ShardId shard, int generation, PartitionActivator activator, ActiveReplicaTicker groups,
+    IActorContext host, HostedNode node, ShardId shard, int generation, PartitionActivator activator, WatchedPeers peers,
     StartupLogSummaries known, RoutePublisher routes, PassivatedReplicaScheduler passivated, SummaryJournal journal)
 {
     /// <summary>By <see cref="HostedPartition.StoredName"/>, which is what "name" means in this class.</summary>
@@ -112,7 +112,7 @@ internal sealed class PartitionRegistry(
     public void Remove(HostedPartition partition)
     {
         _partitions.Remove(partition.StoredName);
-        groups.MayHaveFewerPeers = true;
+        peers.MayHaveFewerPeers = true;
         _dropping.OnGone(partition.TopicId);
         if (partition.Next is { } topic && !activator.IsClosing)
         {
@@ -288,8 +288,8 @@ internal sealed class PartitionRegistry(
             journal.Write(partition, encoded);    // not awaited: if this write is lost, a restarted replica is rebuilt from its peers
         }
 
-        passivated.Add(partition, summary, encoded, isNew, groups.IsSessionFresh);
-        groups.OnAssigned(partition);
+        passivated.Add(partition, summary, encoded, isNew, peers.IsSessionFresh);
+        peers.OnAssigned(partition);
         return true;
     }
 
@@ -323,7 +323,7 @@ internal sealed class PartitionRegistry(
             && TieringLeader.IsNeeded(settings, log.Remote) && (log.End > Offset.Zero || log.AwaitsRestore(settings));
         var changesIndex = (settings.Keys.IsIndexed != partition.Settings.Keys.IsIndexed && partition.Closed?.End > Offset.Zero)
             || (settings.Keys.IsChecking && settings.Keys != partition.Settings.Keys);
-        groups.MayHaveFewerPeers |= isReassigned;
+        peers.MayHaveFewerPeers |= isReassigned;
         if (partition.Settings != settings)
         {
             partition.Actor?.Tell(new Reconfigure(settings));
@@ -352,7 +352,7 @@ internal sealed class PartitionRegistry(
         else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader
             || before.HasLostLog != wanted.HasLostLog || before.MayHaveLostRecords != wanted.MayHaveLostRecords)
         {
-            groups.OnAssigned(partition);
+            peers.OnAssigned(partition);
             partition.SendAssignment();
         }
     }

@@ -23,7 +23,9 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
     private readonly StartupLogSummaries _startupSummaries;
     private readonly PartitionActivator _activator;
     private readonly IdlePartitions _idle;
+    private readonly WatchedPeers _peers;
     private readonly ActiveReplicaTicker _replicaTicker;
+    private readonly LeadershipTransfers _transfers;
     private readonly SummaryJournal _journal;
     private readonly PassivatedRaft _raft;
     private readonly PassivatedReplicaScheduler _passivated;
@@ -45,10 +47,11 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         _raft = new PassivatedRaft(Self, node, node.Peers, _journal, _activator, roles);
         _passivated = new PassivatedReplicaScheduler(node, id, _raft, roles);
         _idle = new IdlePartitions(node.Settings, id, _activator.Active, node.ActiveReplicas);
-        _replicaTicker = new ActiveReplicaTicker(
-            node.Id, _activator.Active, _activator.OpenLimiter, node.Storage.Clock, Context.Parent, _passivated);
+        _peers = new WatchedPeers(node.Id, _activator.Active, Context.Parent);
+        _replicaTicker = new ActiveReplicaTicker(_activator.Active, _activator.OpenLimiter, _peers);
+        _transfers = new LeadershipTransfers(_activator.Active, _passivated, node.Storage.Clock);
         _registry = new PartitionRegistry(
-            Context, node, id, generation, _activator, _replicaTicker, _startupSummaries, _routes, _passivated, _journal);
+            Context, node, id, generation, _activator, _peers, _startupSummaries, _routes, _passivated, _journal);
         _failedDeletions = new FailedDeletions(_registry, node.Workers, _log);
         _sizeCheck = new PassivatedSizeCheck(node.Workers, _activator, _log);
 
@@ -85,7 +88,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         _startupSummaries.OnStart(start);
         if (start.Predecessor is { } predecessor)
         {
-            _replicaTicker.TakeOver(predecessor);
+            _peers.TakeOver(predecessor);
         }
     }
 
@@ -127,25 +130,27 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         });
         Receive<ReplicaTick>(_ =>
         {
-            _replicaTicker.OnTick(_registry.All);
+            _replicaTicker.OnTick();
+            _peers.OnTick(_registry.All);
+            _transfers.OnTick();
             _passivated.OnTick();
             _idle.OnReplicaTick();
         });
         Receive<PeerLiveness>(seen =>
         {
-            _replicaTicker.OnPeersSeen(seen);
+            _peers.OnPeersSeen(seen);
             _passivated.OnPeersSeen(seen, _registry.All);
         });
         Receive<RanksChanged>(changed =>
         {
-            _replicaTicker.TellLeaders(changed);
+            _transfers.TellLeaders(changed);
             _passivated.ScheduleAll(_registry.All);
         });
         Receive<TransferAllLeaderships>(_ =>
         {
             _node.Storage.Ranks.OnStopping();
             _passivated.ScheduleAll(_registry.All);
-            _replicaTicker.TransferLeaderships(Sender);
+            _transfers.TransferAll(Sender);
         });
     }
 
@@ -206,7 +211,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         if (!partition.IsDeleting)
         {
             partition.Enter(HostedState.Activating);
-            _replicaTicker.OnRecovered(partition);
+            _peers.OnRecovered(partition);
             Sender.Tell(new Reconfigure(partition.Settings));    // a restarted actor has the settings of its first start
         }
 
@@ -232,7 +237,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         partition.Role = partition.Role == ReportedRole.Leader ? ReportedRole.NotLeader : partition.Role;
         _routes.SetFollower(partition, follower.Epoch, follower.Leader);
         _idle.OnOpened(partition);
-        _replicaTicker.OnBecameFollower();
+        _transfers.RespondIfDone();
     }
 
     private void OnReplicaLost(HostedPartition partition, ReplicaLost lost)
@@ -244,7 +249,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
             // Its folder vanished while it was passivated, and its peers may still count it as in sync. Ending the peer sessions makes the
             // leader check its followers again. The replica's next report of the loss goes to the metadata.
             OnBecameFollower(partition, new BecameFollower(new Log.LeaderEpoch(epoch.Value), NodeId.None));
-            _replicaTicker.EndSessions();
+            _peers.EndSessions();
         }
         else
         {
@@ -269,7 +274,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         _routes.SetFailed(partition, failure);
         if (partition.HasPeers && before is not { IsOffline: true })
         {
-            _replicaTicker.EndSessions();
+            _peers.EndSessions();
         }
 
         if ((before?.OfflineReason, before?.IsReadable) != (failure.Reason, failure.IsReadable))
