@@ -6,13 +6,12 @@ using ActorBroker.Kafka.Wire;
 using ActorBroker.Limits;
 using ActorBroker.Replication;
 using ActorBroker.Sessions.Transport;
-using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Dispatch;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Reads a connection that another node has authenticated, and decodes its Raft messages straight into the partitions' mailboxes.
+/// <summary>Reads a connection that another node has authenticated, and decodes its requests for a <see cref="PeerMessageRouter"/>.
 /// The session that has handed the connection over only times it out and closes it.</summary>
 /// <remarks>It runs on the session's dispatcher, whenever the connection is readable. The lock is for the session's rare calls.</remarks>
 internal sealed class PeerReceiver : IRunnable
@@ -25,6 +24,7 @@ internal sealed class PeerReceiver : IRunnable
     private readonly NodeServices _node;
     private readonly IClientConnection _connection;
     private readonly ConnectionReader _reader;
+    private readonly PeerMessageRouter _router;
     private readonly ReceiveBuffer _received;
     private readonly LimitWaiter _waiter;
     private readonly SessionClock _clock;
@@ -34,10 +34,7 @@ internal sealed class PeerReceiver : IRunnable
     private ValueTaskAwaiter<bool>? _sending;
     private string? _clientId;
     private long _arrivedAt;
-    private bool _isRunning;
-    private bool _isReadable;
-    private bool _awaitsMemory;
-    private bool _isEnded;
+    private State _state;
 
     /// <param name="received">It may hold requests already.</param>
     /// <param name="session">Its actor receives <see cref="Ended"/>, and any exception.</param>
@@ -48,13 +45,19 @@ internal sealed class PeerReceiver : IRunnable
         (_peer, _node, _connection, _received, _waiter, _clock) = (peer, node, connection, received, waiter, clock);
         (_session, _dispatcher, _arrivedAt) = (session.Self, session.Dispatcher, node.Clock.GetTimestamp());
         _reader = new ConnectionReader(connection, OnReadable);
+        _router = new PeerMessageRouter(peer, node, received);
     }
 
-    private PeerServices Peers => _node.Peers!;
+    private enum State
+    {
+        /// <summary>It reads, or waits for bytes, for a send or for another turn.</summary>
+        Open,
 
-    /// <summary>Whether the records that other nodes have sent and that are not written yet fit the memory limit. This connection's own
-    /// buffer is not counted.</summary>
-    private bool HasMemoryForRecords => _node.Limits.Peers.Used - _received.Size < _node.Settings.InFlightBytesTotalMax;
+        /// <summary>It is inside <see cref="ConnectionReader.BeginWait"/>, which calls back at once if there may be bytes.</summary>
+        BeginningWait,
+        AwaitingMemory,
+        Ended,
+    }
 
     public void Start() => _dispatcher.Schedule(this);
 
@@ -64,16 +67,11 @@ internal sealed class PeerReceiver : IRunnable
         {
             try
             {
-                _isRunning = true;
                 Receive();
             }
             catch (Exception cause) when (cause is not OutOfMemoryException)
             {
                 End(new Status.Failure(cause));
-            }
-            finally
-            {
-                _isRunning = false;
             }
         }
     }
@@ -84,9 +82,9 @@ internal sealed class PeerReceiver : IRunnable
         lock (_gate)
         {
             _clock.Received(now);    // time spent queued does not count against the peer
-            if (_awaitsMemory)
+            if (_state == State.AwaitingMemory)
             {
-                _awaitsMemory = false;
+                _state = State.Open;
                 Start();
             }
         }
@@ -98,7 +96,7 @@ internal sealed class PeerReceiver : IRunnable
         lock (_gate)
         {
             var health = _clock.Check(
-                now, isServing: _awaitsMemory, taken: _sending is null ? null : _connection.BytesTaken,
+                now, isServing: _state == State.AwaitingMemory, taken: _sending is null ? null : _connection.BytesTaken,
                 isUnfinished: _reader.IsWaiting && _received.HasBytes, holdsBuffer: _reader.IsWaiting && _received.HoldsMemory);
             if (health != SessionHealth.BufferIdle)
             {
@@ -115,7 +113,7 @@ internal sealed class PeerReceiver : IRunnable
     {
         lock (_gate)
         {
-            _isEnded = true;
+            _state = State.Ended;
         }
     }
 
@@ -123,9 +121,9 @@ internal sealed class PeerReceiver : IRunnable
 
     private void OnReadable()
     {
-        if (_gate.IsHeldByCurrentThread && _isRunning)
+        if (_gate.IsHeldByCurrentThread && _state == State.BeginningWait)
         {
-            _isReadable = true;
+            _state = State.Open;
         }
         else
         {
@@ -138,20 +136,27 @@ internal sealed class PeerReceiver : IRunnable
     {
         for (var reads = 0; reads < ReadsPerRunMax; reads++)
         {
-            if (_isEnded || !TryFinishSend() || !(_reader.IsWaiting ? TryRead() : TryServeReceived()) || !TryRespond())
-            {
-                return;
-            }
-
-            _isReadable = false;
-            _reader.BeginWait();
-            if (!_isReadable)
-            {
-                return;
-            }
+            if (_state == State.Ended) return;
+            if (!TryFinishSend()) return;
+            if (!TryServeNext()) return;
+            if (!TryRespond()) return;
+            if (!IsReadableAtOnce()) return;
         }
 
         Start();
+    }
+
+    /// <summary>Without a finished wait, the buffer may still hold requests, such as those that the session has handed over.</summary>
+    private bool TryServeNext() => _reader.IsWaiting ? TryRead() : TryServeReceived();
+
+    /// <summary>Begins a wait for bytes. If that does not end at once, <see cref="OnReadable"/> schedules the next run.</summary>
+    private bool IsReadableAtOnce()
+    {
+        _state = State.BeginningWait;
+        _reader.BeginWait();
+        var hasCalledBack = _state == State.Open;
+        _state = State.Open;
+        return hasCalledBack;
     }
 
     private bool TryRead()
@@ -159,7 +164,7 @@ internal sealed class PeerReceiver : IRunnable
         _reader.EndWait();
         if (!_received.MakeRoom())
         {
-            _awaitsMemory = true;
+            _state = State.AwaitingMemory;
             _waiter.Queue();
             return false;
         }
@@ -199,8 +204,8 @@ internal sealed class PeerReceiver : IRunnable
             || End(new Ended($"a node's request of {_received.NextFrameLength} bytes; the limit is {_received.FrameBytesMax}"));
     }
 
-    /// <summary>Produce path 6/8 (a): decodes the leader's request, and delivers its messages. Next:
-    /// <see cref="Partitions.InboundReplicaRouter.Deliver(ReplicaEnvelope)"/>.</summary>
+    /// <summary>Produce path 6/8 (a): decodes the leader's request, and has <see cref="PeerMessageRouter"/> deliver its messages.
+    /// Next: <see cref="Partitions.InboundReplicaRouter.Deliver(ReplicaEnvelope)"/>.</summary>
     /// <returns>Why the request is invalid, or null.</returns>
     private string? Serve(ReadOnlyMemory<byte> frame)
     {
@@ -216,68 +221,26 @@ internal sealed class PeerReceiver : IRunnable
             return $"a {header.Key} v{header.Version} request that cannot be read: {reader.Error}";
         }
 
-        DeliverNodeMessages(request);
-        var hasMemory = HasMemoryForRecords;
-        foreach (var envelope in request.Envelopes)
+        if (_router.Deliver(request) is { } refusal)
         {
-            if (!ReplicaEnvelopeCodec.TryRead(envelope, _peer, Peers.Identity.Node, out var topicId, out var message, out var refusal))
-            {
-                return refusal;
-            }
-
-            // Raft resends dropped records. Pausing the connection instead would stall all other partitions.
-            if (envelope.Records is null || hasMemory)
-            {
-                var records = envelope.Records is { } bytes ? _received.Lease(bytes) : null;
-                Route(ReplicaEnvelopeCodec.Read(envelope, topicId, message, records));
-            }
+            return refusal;
         }
 
         if (!request.NeedsNoResponse)
         {
-            // It acknowledges this request and all earlier ones.
-            using var response = new WireWriter();
-            ResponseEncoder.Encode(response, header.Key, header.Version, header.CorrelationId, new PeerMessagesResponse());
-            _responses.Add(response.ToArray());
-            _node.Times?.Add(header.Key, _node.Clock.GetElapsedTime(_arrivedAt));
+            Acknowledge(header);
         }
 
         return null;
     }
 
-    private void DeliverNodeMessages(PeerMessagesRequest request)
+    /// <summary>The response acknowledges this request and all earlier ones.</summary>
+    private void Acknowledge(in RequestHeader header)
     {
-        if (request.Messages.Count > 0)
-        {
-            var messages = request.Messages.Select(message => new InboundPeerRpc(message.Kind, message.Body.ToArray()));
-            Peers.Transport.Tell(new PeerDelivery(_peer, [.. messages]), ActorRefs.NoSender);
-        }
-
-        // Only node heartbeats set SenderNumber, the sender's ID for the current period of unbroken contact between the two nodes.
-        if (request.SenderNumber != 0)
-        {
-            var pressure = Math.Clamp(request.DiskPressure, (sbyte)DiskPressure.None, (sbyte)DiskPressure.Critical);
-            _node.Storage.Space.SetPressureOf(_peer, (DiskPressure)pressure);
-            Peers.Replicas.Deliver(new PeerHeartbeat(_peer, new PeerSession(request.ReceiverNumber, request.SenderNumber)));
-        }
-    }
-
-    private void Route(ReplicaEnvelope envelope)
-    {
-        if (envelope.Message.To.Node == Peers.Identity.Node)
-        {
-            Peers.Replicas.Deliver(envelope);
-        }
-        else if (Peers.Links?.FindLink(envelope.Message.To.Node) is { } link)
-        {
-            // This node relays between two nodes that cannot reach each other. It swaps the session numbers back to the sender's view.
-            var session = new PeerSession(envelope.Session.Remote, envelope.Session.Local);
-            link.Tell(envelope with { IsRelayed = true, Session = session }, ActorRefs.NoSender);
-        }
-        else
-        {
-            envelope.Records?.Dispose();
-        }
+        using var response = new WireWriter();
+        ResponseEncoder.Encode(response, header.Key, header.Version, header.CorrelationId, new PeerMessagesResponse());
+        _responses.Add(response.ToArray());
+        _node.Times?.Add(header.Key, _node.Clock.GetElapsedTime(_arrivedAt));
     }
 
     /// <summary>A peer that does not read its responses is not read either.</summary>
@@ -314,7 +277,7 @@ internal sealed class PeerReceiver : IRunnable
     /// <returns>False, for a step to return.</returns>
     private bool End(object report)
     {
-        _isEnded = true;
+        _state = State.Ended;
         _session.Tell(report, _session);
         return false;
     }
