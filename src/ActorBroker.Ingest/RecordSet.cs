@@ -41,7 +41,7 @@ internal sealed class RecordSet(RequestMemory memory)
     public IReadOnlyList<(string Reason, byte[] Start)> Samples => _samples;
 
     /// <param name="key">Empty for none.</param>
-    /// <exception cref="IngestException">There is no memory for it.</exception>
+    /// <exception cref="HttpRefusal">There is no memory for it.</exception>
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (key.Length + value.Length > RecordBytesMax || (key.IsEmpty && RequiresKeys))
@@ -63,13 +63,13 @@ internal sealed class RecordSet(RequestMemory memory)
 
     /// <param name="reason">A clause about the item, such as "its type is missing".</param>
     /// <param name="item">Its text, if a sample of it should be kept.</param>
-    /// <exception cref="IngestException">Too many items are rejected.</exception>
+    /// <exception cref="HttpRefusal">Too many items are rejected.</exception>
     public void Reject(string reason, ReadOnlySpan<byte> item = default)
     {
         FirstReason ??= reason;
         if (++Rejected > RejectedMax)
         {
-            throw IngestException.Malformed($"More than {RejectedMax} items are invalid, the first because {FirstReason}.");
+            throw HttpRefusal.BadRequest($"More than {RejectedMax} items are invalid, the first because {FirstReason}.");
         }
 
         if (!item.IsEmpty && _samples.Count < SamplesMax) _samples.Add((reason, item[..Math.Min(item.Length, SampleBytesMax)].ToArray()));

@@ -3,7 +3,7 @@ using System.IO.Compression;
 
 namespace ActorBroker.Ingest;
 
-/// <summary>Reads a body into a request's memory. Both methods throw <see cref="IngestException"/>.</summary>
+/// <summary>Reads a body into a request's memory. Both methods throw <see cref="HttpRefusal"/>.</summary>
 internal static class RequestBody
 {
     private const int FirstBufferBytes = 16 * ByteSizes.KiB;
@@ -63,9 +63,9 @@ internal static class RequestBody
     }
 
     /// <param name="bytes">Null if the size is unknown.</param>
-    public static IngestException TooLarge(long? bytes, int bytesMax) => IngestException.TooLarge(
+    public static HttpRefusal TooLarge(long? bytes, int bytesMax) => HttpRefusal.TooLarge(
         $"The body has {(bytes is null ? "" : $"{bytes} bytes, ")}more than the limit of {bytesMax} bytes. Send fewer items at a time.");
 
-    private static IngestException Damaged() =>
-        IngestException.Malformed("The body is damaged or incomplete gzip. Send one whole gzip stream.");
+    private static HttpRefusal Damaged() =>
+        HttpRefusal.BadRequest("The body is damaged or incomplete gzip. Send one whole gzip stream.");
 }

@@ -17,19 +17,20 @@ internal sealed class RequestMemory(MemoryBudget budget) : IDisposable
     public long BytesMax { get; set => field = Math.Min(value, budget.LargeBytesMax); } = budget.LargeBytesMax;
 
     /// <summary>Counts memory that is held elsewhere for this request.</summary>
-    /// <exception cref="IngestException">The request is too large, or the budget is used up.</exception>
+    /// <exception cref="HttpRefusal">The request is too large, or the budget is used up.</exception>
     public void Reserve(long bytes)
     {
         if (_taken + bytes > BytesMax)
         {
-            throw IngestException.TooLarge(
+            throw HttpRefusal.TooLarge(
                 $"The request and its records need more than {MessageFormat.Size(BytesMax)} of memory. Send fewer items at a time.");
         }
 
         if (!budget.TryTake(bytes, _taken + bytes))
         {
-            throw new IngestException(
-                HttpStatusCode.ServiceUnavailable, "Other requests use all memory of this port (broker.ingest.memory-max). Send it again.");
+            throw new HttpRefusal(
+                (int)HttpStatusCode.ServiceUnavailable,
+                "Other requests use all memory of this port (broker.ingest.memory-max). Send it again.");
         }
 
         _taken += bytes;

@@ -107,7 +107,7 @@ public sealed class EventEncodingTests : IDisposable
     [InlineData("""{"type":"page"}""", "no array named batch")]
     public void A_malformed_body_is_refused_with_its_cause(string body, string cause)
     {
-        var refusal = Assert.Throws<IngestException>(() => Encode(null, body));
+        var refusal = Assert.Throws<HttpRefusal>(() => Encode(null, body));
 
         Assert.Equal(400, refusal.Status);
         Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);

@@ -137,7 +137,7 @@ public sealed class OtlpEncodingTests : IDisposable
     [InlineData("""{"resourceSpans":[]}""", false, "Content-Type: application/json")]
     public void Another_kind_of_body_is_refused_and_not_acknowledged(string body, bool isJson, string cause)
     {
-        var refusal = Assert.Throws<IngestException>(() => Encode(OtlpSignal.Spans, Encoding.UTF8.GetBytes(body), isJson));
+        var refusal = Assert.Throws<HttpRefusal>(() => Encode(OtlpSignal.Spans, Encoding.UTF8.GetBytes(body), isJson));
 
         Assert.Equal(400, refusal.Status);
         Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
@@ -151,7 +151,7 @@ public sealed class OtlpEncodingTests : IDisposable
         var value = new AnyValue { StringValue = new string('x', resourceBytes) };
         var body = Bodies.Logs(new Resource { Attributes = { new KeyValue { Value = value } } }, Enumerable.Repeat("some text", 9000));
 
-        Assert.Equal(413, Assert.Throws<IngestException>(() => Encode(OtlpSignal.Logs, body, isJson: false)).Status);
+        Assert.Equal(413, Assert.Throws<HttpRefusal>(() => Encode(OtlpSignal.Logs, body, isJson: false)).Status);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class OtlpEncodingTests : IDisposable
         var scope = new ScopeSpans { Spans = { Enumerable.Repeat(new TraceSpan(), RecordSet.RejectedMax + 1) } };
         var body = new SpansRequest { ResourceSpans = { new ResourceSpans { ScopeSpans = { scope } } } }.ToByteArray();
 
-        Assert.Equal(400, Assert.Throws<IngestException>(() => Encode(OtlpSignal.Spans, body, isJson: false)).Status);
+        Assert.Equal(400, Assert.Throws<HttpRefusal>(() => Encode(OtlpSignal.Spans, body, isJson: false)).Status);
     }
 
     private static string Spans(params string[] spans) =>

@@ -35,7 +35,7 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
     private int _reserved;
 
     /// <summary>Invalid items are left out, and rejected in <paramref name="records"/>.</summary>
-    /// <exception cref="IngestException">The request is malformed outside its items, or too large.</exception>
+    /// <exception cref="HttpRefusal">The request is malformed outside its items, or too large.</exception>
     public static ArraySegment<byte> ToProtobuf(MessageDescriptor request, ArraySegment<byte> json, RequestMemory memory, RecordSet records)
     {
         var converter = new OtlpJson(memory, records);
@@ -53,12 +53,12 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
         }
         catch (JsonException cause)
         {
-            throw IngestException.Malformed(
+            throw HttpRefusal.BadRequest(
                 $"The body is not valid JSON at byte {cause.BytePositionInLine}. For Protobuf, send Content-Type: application/x-protobuf.");
         }
         catch (FormatException cause)
         {
-            throw IngestException.Malformed($"The body is not an OTLP export for this route, because {cause.Message}.");
+            throw HttpRefusal.BadRequest($"The body is not an OTLP export for this route, because {cause.Message}.");
         }
     }
 

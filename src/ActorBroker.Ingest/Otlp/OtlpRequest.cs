@@ -10,7 +10,7 @@ internal static class OtlpRequest
 
     /// <param name="body">JSON is changed in place.</param>
     /// <param name="receivedAt">The time of an item that has none.</param>
-    /// <exception cref="IngestException">The request is malformed outside its items, or too large.</exception>
+    /// <exception cref="HttpRefusal">The request is malformed outside its items, or too large.</exception>
     public static void Encode(
         OtlpSignal signal, ArraySegment<byte> body, bool isJson, DateTimeOffset receivedAt, RequestMemory memory, RecordSet records)
     {
@@ -30,12 +30,12 @@ internal static class OtlpRequest
         }
         catch (InvalidProtocolBufferException)
         {
-            throw IngestException.Malformed(
+            throw HttpRefusal.BadRequest(
                 $"The body is not an OTLP export of {signal.Name} in Protobuf. For JSON, send Content-Type: application/json.");
         }
         catch (FormatException cause)
         {
-            throw IngestException.Malformed($"A resource or a scope cannot be stored, because {cause.Message}.");
+            throw HttpRefusal.BadRequest($"A resource or a scope cannot be stored, because {cause.Message}.");
         }
     }
 }

@@ -32,7 +32,7 @@ internal sealed class BatchContext(ReadOnlyMemory<byte> json)
         to.Bytes("}"u8);
     }
 
-    /// <exception cref="IngestException">It is nested too deeply.</exception>
+    /// <exception cref="HttpRefusal">It is nested too deeply.</exception>
     private static List<(string Name, Range Member)> MembersOf(ReadOnlySpan<byte> context)
     {
         List<(string, Range)> members = [];
@@ -48,7 +48,7 @@ internal sealed class BatchContext(ReadOnlyMemory<byte> json)
         }
         catch (JsonException)
         {
-            throw IngestException.Malformed($"The batch's context is nested more than {RecordSet.DepthMax} levels deep. Flatten it.");
+            throw HttpRefusal.BadRequest($"The batch's context is nested more than {RecordSet.DepthMax} levels deep. Flatten it.");
         }
 
         return members;

@@ -19,7 +19,7 @@ internal sealed class EventRequest
 
     /// <param name="body">It is changed in place.</param>
     /// <param name="type">The type of a single event, which its route gives. Null for a batch.</param>
-    /// <exception cref="IngestException">The body is not one JSON object, or a batch has no events.</exception>
+    /// <exception cref="HttpRefusal">The body is not one JSON object, or a batch has no events.</exception>
     public EventRequest(ArraySegment<byte> body, string? type)
     {
         (_body, _type) = (JsonRepair.Apply(body), type);
@@ -29,14 +29,14 @@ internal sealed class EventRequest
 
         if (fields.Raw(EventField.Batch) is not [(byte)'[', ..])
         {
-            throw IngestException.Malformed("""The body has no array named batch. Send {"batch": [EVENT, ...]}.""");
+            throw HttpRefusal.BadRequest("""The body has no array named batch. Send {"batch": [EVENT, ...]}.""");
         }
 
         (_events, _sentAt) = (fields.RangeOf(EventField.Batch), fields.TimeOf(EventField.SentAt));
         _context = fields[EventField.Context] is [(byte)'{', ..] ? fields.RangeOf(EventField.Context) : default;
         if (_body.AsSpan()[_context].Length > EventEncoder.EventBytesMax)
         {
-            throw IngestException.TooLarge($"The batch's context has more than {EventEncoder.EventBytesMax} bytes. Send a smaller one.");
+            throw HttpRefusal.TooLarge($"The batch's context has more than {EventEncoder.EventBytesMax} bytes. Send a smaller one.");
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class EventRequest
     public string? WriteKey { get; }
 
     /// <param name="newId">Makes the ID of an event that has none.</param>
-    /// <exception cref="IngestException">There are too many events.</exception>
+    /// <exception cref="HttpRefusal">There are too many events.</exception>
     public void Encode(RecordSet records, EventOrigin origin, Func<Guid> newId)
     {
         var encoder = new EventEncoder(records, origin, newId, _sentAt, new BatchContext(_body.AsMemory()[_context]));
@@ -58,7 +58,7 @@ internal sealed class EventRequest
         var reader = EventFields.ReaderOf(events);
         for (var count = 1; reader.Read() && reader.TokenType != JsonTokenType.EndArray; count++)
         {
-            if (count > EventsMax) throw IngestException.TooLarge($"The batch has more than {EventsMax} events. Send fewer at a time.");
+            if (count > EventsMax) throw HttpRefusal.TooLarge($"The batch has more than {EventsMax} events. Send fewer at a time.");
             encoder.Add(new EventFields(ref reader, events), type: null);
         }
     }
@@ -69,11 +69,11 @@ internal sealed class EventRequest
         {
             var reader = EventFields.ReaderOf(body);
             var fields = new EventFields(ref reader, body);
-            return !reader.Read() && fields.Text[0] == '{' ? fields : throw IngestException.Malformed("The body must be one JSON object.");
+            return !reader.Read() && fields.Text[0] == '{' ? fields : throw HttpRefusal.BadRequest("The body must be one JSON object.");
         }
         catch (JsonException cause)
         {
-            throw IngestException.Malformed(
+            throw HttpRefusal.BadRequest(
                 body.IsEmpty ? "The body is empty. Send a JSON object."
                 : $"The body is not valid JSON at byte {cause.BytePositionInLine}. In a page, send JSON.stringify(event).");
         }

@@ -48,8 +48,7 @@ internal sealed class IngestPipeline : IDisposable
     }
 
     /// <param name="protocol">Its label in the metrics.</param>
-    /// <param name="handle">Reads, encodes and stores the request. It refuses it with <see cref="HttpRefusal"/> or
-    /// <see cref="IngestException"/>.</param>
+    /// <param name="handle">Reads, encodes and stores the request. It refuses it with <see cref="HttpRefusal"/>.</param>
     public async Task<IngestOutcome> ServeAsync(HttpContext http, string protocol, Func<IngestRequest, Task> handle)
     {
         var (services, memory) = (Volatile.Read(ref _services), new RequestMemory(_memory));
@@ -85,13 +84,13 @@ internal sealed class IngestPipeline : IDisposable
         },
         records.Count, records.Rejected);
 
-    /// <summary>Only the client's own fault gets a status after which SDKs drop the request.</summary>
+    /// <summary>SDKs send a request again after 429 and 503, and drop it otherwise, so only the client's own fault gets another status.
+    /// </summary>
     private IngestOutcome Refuse(HttpContext http, Exception cause, IngestServices? services, long bodyBytes)
     {
         var (status, message) = cause switch
         {
             HttpRefusal refusal => (refusal.Status, refusal.Message),
-            IngestException refusal => (refusal.Status, refusal.Message),
             OperationCanceledException or IOException =>
                 (Status503ServiceUnavailable, $"The body did not arrive whole within {IngestRequest.BodyTimeout.TotalSeconds} s."),
             ObjectDisposedException => (Status503ServiceUnavailable, HttpRefusal.NotReady().Message),
@@ -101,7 +100,7 @@ internal sealed class IngestPipeline : IDisposable
         {
             services?.Log.Failed(cause);
         }
-        else if (cause is HttpRefusal or IngestException && status != Status503ServiceUnavailable)
+        else if (cause is HttpRefusal && status != Status503ServiceUnavailable)
         {
             services?.Log.Refused(http, status, message);
         }

@@ -55,11 +55,11 @@ internal sealed class OtlpGrpcService(IngestPipeline pipeline) : IServiceMethodP
         request.Memory.Reserve(buffered);
         try
         {
-            if (!await messages.MoveNext(timeout.Token)) throw IngestException.Malformed("The call has no message.");
+            if (!await messages.MoveNext(timeout.Token)) throw HttpRefusal.BadRequest("The call has no message.");
         }
         catch (RpcException cause)
         {
-            throw IngestException.Malformed($"The message cannot be read: {cause.Status.Detail}");
+            throw HttpRefusal.BadRequest($"The message cannot be read: {cause.Status.Detail}");
         }
 
         request.Memory.Release(buffered);    // only the copy is left

@@ -88,7 +88,7 @@ internal sealed class IngestTarget : FuzzTarget
                 request.Encode(records, new("k", "::1", DateTime.UnixEpoch), Guid.NewGuid);
             }
         }
-        catch (IngestException refusal) when (refusal.Status is 400 or 413)
+        catch (HttpRefusal refusal) when (refusal.Status is 400 or 413)
         {
             if (input.AsSpan().SequenceEqual(seed.Bytes)) throw new FuzzFailure($"a valid body is refused: {refusal.Message}");
             return;

@@ -22,4 +22,6 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
     public static HttpRefusal BadRequest(string message) => new((int)HttpStatusCode.BadRequest, message);
 
     public static HttpRefusal NotFound(string message) => new((int)HttpStatusCode.NotFound, message);
+
+    public static HttpRefusal TooLarge(string message) => new((int)HttpStatusCode.RequestEntityTooLarge, message);
 }
