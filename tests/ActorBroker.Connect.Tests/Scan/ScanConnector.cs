@@ -47,6 +47,9 @@ internal sealed class ScanConnector(ConnectHarness harness, string name)
     public async Task<IReadOnlyDictionary<string, string>> OffsetsAsync() =>
         await harness.Catalog.ReadPositionsAsync((await harness.Catalog.ListAsync())[name]);
 
+    public async Task DeleteOffsetAsync(string offset) =>
+        await harness.Catalog.PositionsOf((await harness.Catalog.ListAsync())[name]).WriteAsync(offset, null, default);
+
     public async Task<ScanPosition> PositionAsync(string table) => new StateView(await OffsetsAsync())[ScanPosition.All[table]];
 
     /// <returns>The events of a table, each as its operation and its row, or its key for a delete. Tombstones are left out.</returns>

@@ -140,6 +140,25 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     }
 
     [Fact]
+    public async Task An_alarm_that_is_gone_is_no_consent_to_a_mass_delete()
+    {
+        await FillAsync(40);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await ChangeAsync("DELETE FROM items");
+        await Scan.Operator.ExpectAsync("items lacks 40");
+        await Scan.Operator.RunAsync("pause");
+
+        await Scan.DeleteOffsetAsync("alarm deletes items");
+        await Scan.Operator.RunAsync("resume");
+        await Scan.ScanAsync("items");
+
+        Assert.Equal(40, (await Scan.CopyAsync("items")).Count);
+        await Scan.Operator.FollowAsync("items lacks 40");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
     public async Task Accepting_another_loss_does_not_publish_a_mass_delete()
     {
         await FillAsync(40);
