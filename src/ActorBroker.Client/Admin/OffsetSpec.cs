@@ -15,6 +15,9 @@ public readonly record struct OffsetSpec
     /// of heartbeats. Kafka treats it as <see cref="Latest"/>.</summary>
     public static OffsetSpec ConfirmedLatest { get; } = Latest with { ConfirmsLeader = true };
 
+    /// <summary>The first offset of an open transaction, or else the end offset.</summary>
+    internal static OffsetSpec CommittedEnd { get; } = Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
+
     /// <summary>With <see cref="IsolationLevel.ReadCommitted"/> a partition ends where the first undecided transaction begins.</summary>
     public IsolationLevel IsolationLevel { get; init; }
 

@@ -29,7 +29,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
 
         var latest = waitsForTransactions
             ? OffsetSpec.ConfirmedLatest
-            : OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
+            : OffsetSpec.CommittedEnd;
         var ends = await client.Admin.OffsetsAsync(
             [.. topic.Partitions.Select(each => new TopicPartition(name, each.Number))], latest, ct: ct).ConfigureAwait(false);
         var consumer = client.CreateConsumer<string, string>(

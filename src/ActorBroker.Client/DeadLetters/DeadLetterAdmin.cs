@@ -174,7 +174,7 @@ public static class DeadLetterAdmin
     {
         TopicPartition[] partitions = [.. topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))];
         var ends = await admin.OffsetsAsync(
-            partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
+            partitions, OffsetSpec.CommittedEnd, ct: ct).ConfigureAwait(false);
         var ids = filter.Ids?.ToHashSet();
         ReplayMarks? marks = null;
         foreach (var partition in partitions)

@@ -83,7 +83,7 @@ internal sealed class GroupMirror(BrokerAdmin source, BrokerAdmin target, Mirror
         if (candidates.Length == 0) return updates;
         TopicPartition[] copies = [.. candidates.Select(groupOffsets => mirrored[groupOffsets.Partition].Target.Partition)];
         var starts = await target.OffsetsAsync(copies, OffsetSpec.Earliest, ct: ct);
-        var ends = await target.OffsetsAsync(copies, Partitions.CommittedEnd, ct: ct);
+        var ends = await target.OffsetsAsync(copies, OffsetSpec.CommittedEnd, ct: ct);
         foreach (var readers in candidates.GroupBy(groupOffsets => mirrored[groupOffsets.Partition]))
         {
             var copy = readers.Key.Target.Partition;

@@ -43,7 +43,7 @@ internal sealed class MirrorSource(ConnectorContext context) : BuiltInSource
         var alarm = string.Join("; ", alarms.Take(AlarmsShown)) is [_, ..] text ? text : null;
         if (Partitions.Of(topics) is not [_, ..] partitions) return new(0, "records", alarm);
         var starts = await source.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
-        var ends = await source.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct);
+        var ends = await source.OffsetsAsync(partitions, OffsetSpec.CommittedEnd, ct: ct);
         return new(
             partitions.Sum(each => Math.Max(0, ends[each].Offset - (offsets.NextOf(each) ?? starts[each].Offset))), "records", alarm);
     }

@@ -10,8 +10,6 @@ internal static class Partitions
 {
     public const int SliceBytes = ByteSizes.MiB;
 
-    public static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-
     public static TopicPartition[] Of(params IEnumerable<TopicDescription> topics) =>
         [.. topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))];
 

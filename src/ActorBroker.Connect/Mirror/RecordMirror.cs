@@ -15,7 +15,7 @@ internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, 
     public async Task FillAsync(Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
     {
         if (mirrored.Count == 0) return;
-        var ends = await source.OffsetsAsync(mirrored.Keys, Partitions.CommittedEnd, ct: ct);
+        var ends = await source.OffsetsAsync(mirrored.Keys, OffsetSpec.CommittedEnd, ct: ct);
         foreach (var (name, partition) in mirrored) await _tombstones.FollowAsync(partition, ends[name].Offset, ct);
         TopicPartition[] due =
             [.. mirrored.Keys.Where(each => positions.NextOf(each) != ends[each].Offset)

@@ -33,8 +33,7 @@ internal sealed class DeletedRows(BrokerClient client, TimeProvider clock)
 
     private async Task<bool> ReadAsync(Dictionary<TopicPartition, Offset?> written, CancellationToken ct)
     {
-        var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-        var ends = await client.Admin.OffsetsAsync([.. written.Keys], committed, ct: ct);
+        var ends = await client.Admin.OffsetsAsync([.. written.Keys], OffsetSpec.CommittedEnd, ct: ct);
         await using var consumer = client.CreateConsumer<byte[], byte[]>(
             new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
         consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.At(Offset.Zero)) { End = end.Value.Offset }));

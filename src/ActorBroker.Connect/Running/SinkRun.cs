@@ -15,7 +15,6 @@ internal sealed class SinkRun(
 {
     private const int AlarmsMax = 5;
 
-    private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = workerContext.Options.Clock;
     private readonly SinkInput _input = new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows);
@@ -38,7 +37,7 @@ internal sealed class SinkRun(
             + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets {common.Name}` shows {alarms.Length - AlarmsMax} more" : "");
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
-        var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
+        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.CommittedEnd, ct: ct);
 
         // The offsets of a recreated topic refer to the records of the deleted one.
         var same = topics.Where(topic => offsets[SinkState.TopicIds[topic.Name]] == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();

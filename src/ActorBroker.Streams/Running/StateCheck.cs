@@ -16,8 +16,6 @@ internal sealed class StateCheck(
     /// <summary>The number of consumed records of each partition by which an input's partitioning is judged.</summary>
     private const int SampleSize = 1000;
 
-    private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-
     /// <param name="listed">The internal topics of earlier runs; null if none has listed them.</param>
     /// <exception cref="InvalidOperationException">The state has no offsets, has keys in the wrong partition, or would miss
     /// records.</exception>
@@ -85,7 +83,7 @@ internal sealed class StateCheck(
 
         TopicPartition[] all = [.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))];
         var read = await client.Admin.GroupOffsetsAsync(topology.Name, all, ct: ct).ConfigureAwait(false);
-        var ends = await client.Admin.OffsetsAsync(all, CommittedEnd, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync(all, OffsetSpec.CommittedEnd, ct: ct).ConfigureAwait(false);
         var unread = all.Select(partition => new TopicPartitionStart(
             partition, read.TryGetValue(partition, out var next) ? Start.At(next.Offset) : Start.Earliest)
         { End = ends[partition].Offset });
@@ -164,7 +162,7 @@ internal sealed class StateCheck(
             yield break;
         }
 
-        var ends = await client.Admin.OffsetsAsync(all, CommittedEnd, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync(all, OffsetSpec.CommittedEnd, ct: ct).ConfigureAwait(false);
         TopicPartitionStart[] written = [.. all.Where(partition => ends[partition].Offset > Offset.Zero)
             .Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset })];
         await foreach (var record in BoundedReader.ReadAsync(client, written, ct).ConfigureAwait(false))

@@ -9,8 +9,6 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="ActiveTask"/>.</remarks>
 internal sealed class TableBarrier
 {
-    private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-
     private readonly Inbox[] _tables;
     private readonly Inbox[] _events;
     private readonly Inbox[] _moved;
@@ -108,7 +106,7 @@ internal sealed class TableBarrier
 
     private async Task<Ends> FindEndsAsync(BrokerAdmin admin, CancellationToken ct)
     {
-        var tables = await admin.OffsetsAsync([.. _tables.Select(inbox => inbox.Partition), .. _others], CommittedEnd, ct: ct)
+        var tables = await admin.OffsetsAsync([.. _tables.Select(inbox => inbox.Partition), .. _others], OffsetSpec.CommittedEnd, ct: ct)
             .ConfigureAwait(false);
         if (_others.Length == 0)
         {

@@ -51,7 +51,7 @@ internal sealed class KeyPlacement(TopicDescription topic)
     private async Task ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
         TopicPartition[] partitions = [.. topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))];
-        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct);
+        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.CommittedEnd, ct: ct);
         foreach (var partition in partitions)
         {
             var log = new PartitionBatches(admin, partition);
