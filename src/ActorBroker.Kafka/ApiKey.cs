@@ -95,6 +95,20 @@ public enum ApiKey : short
     AlterShareGroupOffsets = 91,
     DeleteShareGroupOffsets = 92,
 
+    /// <summary>The first of the extension requests, which Kafka lacks. They are advertised only to ActorBroker's own client.</summary>
+    DescribeNodeMetrics = 19001,
+    DescribeNodeClients = 19002,
+    StartScrub = 19003,
+    DescribeScrub = 19004,
+    CancelScrubs = 19005,
+    RebalanceCluster = 19006,
+    ListTrash = 19007,
+    OpenTrashEntry = 19008,
+    ReadTrashEntry = 19009,
+    PurgeTrashEntry = 19010,
+    UndeleteTopic = 19011,
+    AcceptAlarm = 19012,
+
     /// <summary>The first of the peer RPC keys, which are used only between nodes and are not advertised to clients.</summary>
     PeerHello = 30001,
     PeerProof = 30002,

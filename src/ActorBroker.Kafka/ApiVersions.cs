@@ -6,7 +6,7 @@ namespace ActorBroker.Kafka;
 /// <summary>The supported versions of each API, and their header versions.</summary>
 internal static class ApiVersions
 {
-    /// <summary>The client APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by
+    /// <summary>The Kafka APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by
     /// them: librdkafka up to 2.11 disables compression unless Produce starts at 0, and disables consumer groups unless FindCoordinator
     /// starts at 0.</summary>
     public static readonly FrozenDictionary<ApiKey, (short Min, short Max)> Served = new Dictionary<ApiKey, (short, short)>
@@ -73,6 +73,12 @@ internal static class ApiVersions
         [ApiKey.AlterShareGroupOffsets] = (0, 0),
         [ApiKey.DeleteShareGroupOffsets] = (0, 0),
     }.ToFrozenDictionary();
+
+    /// <summary>Whether it is one of the client APIs that Kafka lacks. A node serves every known version of those.</summary>
+    public static bool IsExtension(ApiKey key) => key is >= ApiKey.DescribeNodeMetrics and < ApiKey.PeerHello;
+
+    /// <summary>The versions of a client API that a node serves.</summary>
+    public static (short Min, short Max) ServedOf(ApiKey key) => IsExtension(key) ? Known(key)!.Value : Served[key];
 
     /// <summary>The versions that can be encoded and decoded; null for an unknown API.</summary>
     public static (short Min, short Max)? Known(ApiKey key) =>

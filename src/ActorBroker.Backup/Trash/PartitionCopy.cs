@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -125,9 +126,14 @@ internal sealed class PartitionCopy(BrokerAdmin admin, TrashItem item, TopicPart
 
     private async Task<ReadOnlyMemory<byte>> ReadStoredAsync(NodeId node, long offset, CancellationToken ct)
     {
-        var command = TrashAdmin.CommandFor(item, TrashNames.Read);
-        (command.PartitionIndex, command.Offset) = (name.Partition, offset);
-        return (await admin.AskAsync(node, command, timeout: null, ct, TakeBuffer)).Trash?.Records ?? default;
+        var request = new ReadTrashEntryRequest
+        {
+            EntryId = item.Entry.EntryId,
+            Topic = item.Entry.Topic,
+            PartitionIndex = name.Partition,
+            Offset = offset,
+        };
+        return (await admin.AskAsync<ReadTrashEntryResponse>(node, request, timeout: null, ct, TakeBuffer)).Records ?? default;
     }
 
     private byte[] TakeBuffer(int bytes) => Interlocked.Exchange(ref _spare, null) is { } spare && spare.Length >= bytes

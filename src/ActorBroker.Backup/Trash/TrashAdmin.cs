@@ -28,7 +28,8 @@ internal static class TrashAdmin
     /// <param name="topic">Empty for all.</param>
     public static async Task<TrashList> ListTrashAsync(this BrokerAdmin admin, string topic, CancellationToken ct)
     {
-        var responses = await admin.AskAllAsync(new() { Action = TrashNames.List, Topic = topic }, admin.Options.ConnectTimeout, ct);
+        var request = new ListTrashRequest { Topic = topic };
+        var responses = await admin.AskAllAsync<ListTrashResponse>(request, admin.Options.ConnectTimeout, ct);
         var items = responses.SelectMany(each => each.Response?.Trash?.Entries ?? [], (each, entry) => new TrashItem(entry, each.Node));
         return new(
             // A node whose metadata lags may not know yet that a topic with a shortened retention is deleted.
@@ -39,7 +40,8 @@ internal static class TrashAdmin
 
     /// <summary>Destroys an entry's data for good. Requires Delete on its topic, or Alter on the cluster if it has none.</summary>
     public static Task PurgeTrashAsync(this BrokerAdmin admin, TrashItem item, CancellationToken ct) =>
-        admin.AskAsync(item.Node, CommandFor(item, TrashNames.Purge), timeout: null, ct);
+        admin.AskAsync<PurgeTrashEntryResponse>(
+            item.Node, new PurgeTrashEntryRequest { EntryId = item.Entry.EntryId, Topic = item.Entry.Topic }, timeout: null, ct);
 
     /// <summary>Makes a hidden topic visible again. Requires Read and Create on it.</summary>
     /// <returns>Null if it is undeleted; otherwise which records may be missing, and whether waiting cannot change that.</returns>
@@ -47,9 +49,9 @@ internal static class TrashAdmin
         this BrokerAdmin admin, TrashItem item, bool acceptsLoss, CancellationToken ct)
     {
         const short Lost = (short)Kafka.ErrorCode.InvalidReplicaAssignment, Offline = (short)Kafka.ErrorCode.InvalidReplicationFactor;
-        var action = acceptsLoss ? TrashNames.UndeleteWithLoss : TrashNames.Undelete;
-        var response = await admin.AskControllerAsync<DescribeClusterResponse>(
-            $"Could not undelete topic {item.Entry.Topic}", new DescribeClusterRequest { Trash = CommandFor(item, action) },
+        var request = new UndeleteTopicRequest { EntryId = item.Entry.EntryId, Topic = item.Entry.Topic, AcceptsLoss = acceptsLoss };
+        var response = await admin.AskControllerAsync<UndeleteTopicResponse>(
+            $"Could not undelete topic {item.Entry.Topic}", request,
             reply => (reply.ErrorCode is Lost or Offline ? (short)0 : reply.ErrorCode, reply.ErrorMessage), timeout: null, ct);
         return response.ErrorCode is Lost or Offline ? (response.ErrorMessage ?? "", response.ErrorCode == Lost) : null;
     }
@@ -82,20 +84,18 @@ internal static class TrashAdmin
         }
     }
 
-    public static DescribeClusterRequest.TrashCommand CommandFor(TrashItem item, sbyte action) =>
-        new() { Action = action, EntryId = item.Entry.EntryId, Topic = item.Entry.Topic };
-
     /// <returns>No response for a node that is offline or does not respond in time.</returns>
-    public static async Task<(NodeId Node, DescribeClusterResponse? Response)[]> AskAllAsync(
-        this BrokerAdmin admin, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct)
+    public static async Task<(NodeId Node, T? Response)[]> AskAllAsync<T>(
+        this BrokerAdmin admin, IRequest request, TimeSpan? timeout, CancellationToken ct)
+        where T : class, IResponseWithError
     {
         return await Task.WhenAll((await admin.DescribeClusterAsync(ct: ct)).Nodes.Select(async node => (node.Id, await TryAsync(node))));
 
-        async Task<DescribeClusterResponse?> TryAsync(NodeDescription node)
+        async Task<T?> TryAsync(NodeDescription node)
         {
             try
             {
-                return node.IsFenced ? null : await admin.AskAsync(node.Id, command, timeout, ct);
+                return node.IsFenced ? null : await admin.AskAsync<T>(node.Id, request, timeout, ct);
             }
             catch (BrokerException failure) when (failure is BrokerUnavailableException or BrokerTimeoutException)
             {
@@ -105,18 +105,17 @@ internal static class TrashAdmin
     }
 
     /// <param name="buffer">Supplies the memory for the response.</param>
-    public static Task<DescribeClusterResponse> AskAsync(
-        this BrokerAdmin admin, NodeId node, DescribeClusterRequest.TrashCommand command, TimeSpan? timeout, CancellationToken ct,
-        Func<int, byte[]>? buffer = null)
+    public static Task<T> AskAsync<T>(
+        this BrokerAdmin admin, NodeId node, IRequest request, TimeSpan? timeout, CancellationToken ct, Func<int, byte[]>? buffer = null)
+        where T : IResponseWithError
     {
-        var (failure, request, attempts) = ($"Could not use the trash of node {node}", new DescribeClusterRequest { Trash = command }, 0);
+        var (failure, attempts) = ($"Could not use the trash of node {node}", 0);
         return admin.Brokers.RetryAsync(failure, async end =>
         {
             // A broker answers a metadata request only after the earlier ones, so a read would wait for the write before it.
             if (attempts++ > 0 || !admin.Brokers.Knows(node)) await admin.Brokers.MetadataAsync([], end);
-            var response = await admin.Brokers.RequestAsync(
-                await admin.Brokers.ConnectToNodeAsync(node, end),
-                broker => broker.RequestAsync<DescribeClusterResponse>(request, responseBuffer: buffer), end, mayTakeLong: true);
+            var broker = await admin.Brokers.ConnectToNodeAsync(node, end);
+            var response = await admin.Brokers.RequestAsync<T>(broker, request, end, mayTakeLong: true, buffer);
             KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
             return response;
         }, timeout, ct);

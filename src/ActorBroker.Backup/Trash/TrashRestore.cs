@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
@@ -155,15 +156,15 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
     private async Task<(NodeId Node, TrashData Data)[]> OpenAsync(bool needsAllOffsets, CancellationToken ct)
     {
-        var command = TrashAdmin.CommandFor(item, TrashNames.Open);
+        var request = new OpenTrashEntryRequest { EntryId = item.Entry.EntryId, Topic = item.Entry.Topic };
         if (!item.IsDeliberate)
         {
-            return [(item.Node, (await admin.AskAsync(item.Node, command, timeout: null, ct)).Trash!)];
+            return [(item.Node, (await admin.AskAsync<OpenTrashEntryResponse>(item.Node, request, timeout: null, ct)).Trash!)];
         }
 
         for (var attempt = 1; ; attempt++)
         {
-            var responses = await admin.AskAllAsync(command, timeout: null, ct);
+            var responses = await admin.AskAllAsync<OpenTrashEntryResponse>(request, timeout: null, ct);
             _absent = [.. responses.Where(each => each.Response is null).Select(each => each.Node)];
             (NodeId Node, TrashData Data)[] nodes = [.. responses
                 .Where(each => each.Response?.Trash?.Entries[0].Kind == item.Entry.Kind)

@@ -174,8 +174,9 @@ internal sealed class AdminRequestClient : IDisposable
     }
 
     /// <inheritdoc cref="RequestAsync{T}(KafkaConnection, Func{KafkaConnection, Task{T}}, CancellationToken, bool)"/>
-    public Task<T> RequestAsync<T>(KafkaConnection broker, IRequest request, CancellationToken ct, bool mayTakeLong = false)
-        where T : IResponse => RequestAsync(broker, connection => connection.RequestAsync<T>(request), ct, mayTakeLong);
+    public Task<T> RequestAsync<T>(
+        KafkaConnection broker, IRequest request, CancellationToken ct, bool mayTakeLong = false, Func<int, byte[]>? buffer = null)
+        where T : IResponse => RequestAsync(broker, connection => SendAsync<T>(connection, request, buffer), ct, mayTakeLong);
 
     /// <summary>Sends a request to one broker.</summary>
     /// <param name="mayTakeLong">Whether the broker may hold the request, so that a slow response is no sign of failure.</param>
@@ -208,6 +209,21 @@ internal sealed class AdminRequestClient : IDisposable
     }
 
     public void Dispose() => _router.Dispose();
+
+    /// <summary>A node of the previous release gets an extension request in the form that it knows.</summary>
+    private static Task<T> SendAsync<T>(KafkaConnection broker, IRequest request, Func<int, byte[]>? buffer)
+        where T : IResponse
+    {
+        return broker.Versions.Choose(request.Api) is null && PreviousReleaseRequests.Wrap(request) is { } wrapper
+            ? SendWrappedAsync(wrapper)
+            : broker.RequestAsync<T>(request, responseBuffer: buffer);
+
+        async Task<T> SendWrappedAsync(DescribeClusterRequest wrapped)
+        {
+            var response = await broker.RequestAsync<DescribeClusterResponse>(wrapped, responseBuffer: buffer).ConfigureAwait(false);
+            return (T)PreviousReleaseRequests.Unwrap(request.Api, response);
+        }
+    }
 
     private async Task<KafkaConnection> ConnectAsync(BrokerAddress address, CancellationToken ct)
     {

@@ -1,4 +1,3 @@
-using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 
@@ -13,19 +12,12 @@ internal static class MetricsAdmin
     /// <summary>Returns a node's current metrics, without restarting the actors of partitions that were passivated for being idle. Requires
     /// Describe on the cluster, and covers the topics and groups that the client may describe.</summary>
     /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
-    public static Task<NodeMetrics?> DescribeMetricsAsync(
+    public static async Task<NodeMetrics?> DescribeMetricsAsync(
         this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var failure = $"Could not get the metrics of node {node}";
-        return admin.Brokers.RetryAsync(failure, async end =>
-        {
-            await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
-            var broker = await admin.Brokers.ConnectToNodeAsync(node, end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
-                broker, new DescribeClusterRequest { IncludeMetrics = true }, end).ConfigureAwait(false);
-            KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
-            return response.Metrics is { } metrics ? MetricsOf(metrics) : null;
-        }, timeout, ct);
+        var response = await admin.AskNodeAsync<DescribeNodeMetricsResponse>(
+            node, $"Could not get the metrics of node {node}", new DescribeNodeMetricsRequest(), timeout, ct).ConfigureAwait(false);
+        return response.Metrics is { } metrics ? MetricsOf(metrics) : null;
     }
 
     private static NodeMetrics MetricsOf(DescribeClusterResponse.MetricsData metrics) => new(

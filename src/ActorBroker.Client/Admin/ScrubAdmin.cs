@@ -1,4 +1,3 @@
-using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 
@@ -15,41 +14,36 @@ internal sealed record ScrubProgress(
 /// <summary>Scrubbing for <see cref="BrokerAdmin"/>. Each method returns null if the broker does not support it.</summary>
 internal static class ScrubAdmin
 {
-    private const sbyte Describe = 0, Start = 1, Cancel = 2, StartDecoding = 3;
     private const sbyte Unknown = 0, Running = 1, Cancelled = 3;
 
     /// <summary>Idempotent for one ID. Requires Alter on the cluster.</summary>
     /// <param name="topic">Null for all topics and the metadata.</param>
     public static Task<ScrubProgress?> StartScrubAsync(
         this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct) =>
-        RequestAsync(admin, node, new() { Action = Start, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
+        StartAsync(admin, node, new() { ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
 
     /// <summary>Like <see cref="StartScrubAsync"/>, and the scrub also decodes all records.</summary>
     public static Task<ScrubProgress?> StartDecodingScrubAsync(
         this BrokerAdmin admin, NodeId node, Guid id, string? topic, long bytesPerSecond, CancellationToken ct) =>
-        RequestAsync(admin, node, new() { Action = StartDecoding, ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond }, ct);
+        StartAsync(admin, node, new() { ScrubId = id, Topic = topic, BytesPerSecond = bytesPerSecond, DecodesRecords = true }, ct);
 
     public static Task<ScrubProgress?> DescribeScrubAsync(this BrokerAdmin admin, NodeId node, Guid id, CancellationToken ct) =>
-        RequestAsync(admin, node, new() { Action = Describe, ScrubId = id }, ct);
+        RequestAsync<DescribeScrubResponse>(admin, node, new DescribeScrubRequest { ScrubId = id }, response => response.Scrub, ct);
 
     /// <summary>Cancels all requested scrubs of a node, and describes the first of them.</summary>
     public static Task<ScrubProgress?> CancelScrubsAsync(this BrokerAdmin admin, NodeId node, CancellationToken ct) =>
-        RequestAsync(admin, node, new() { Action = Cancel }, ct);
+        RequestAsync<CancelScrubsResponse>(admin, node, new CancelScrubsRequest(), response => response.Scrub, ct);
 
-    private static Task<ScrubProgress?> RequestAsync(
-        BrokerAdmin admin, NodeId node, DescribeClusterRequest.ScrubCommand command, CancellationToken ct)
+    private static Task<ScrubProgress?> StartAsync(BrokerAdmin admin, NodeId node, StartScrubRequest request, CancellationToken ct) =>
+        RequestAsync<StartScrubResponse>(admin, node, request, response => response.Scrub, ct);
+
+    private static async Task<ScrubProgress?> RequestAsync<T>(
+        BrokerAdmin admin, NodeId node, IRequest request, Func<T, ScrubData?> scrubOf, CancellationToken ct)
+        where T : IResponseWithError
     {
-        var failure = $"Could not scrub node {node}";
-        return admin.Brokers.RetryAsync(failure, async end =>
-        {
-            await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
-            var broker = await admin.Brokers.ConnectToNodeAsync(node, end).ConfigureAwait(false);
-            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(
-                broker, new DescribeClusterRequest { Scrub = command }, end).ConfigureAwait(false);
-            KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
-            return response.Scrub is not { } scrub ? null : new ScrubProgress(
-                scrub.State != Unknown, scrub.State == Running, scrub.State == Cancelled, scrub.BytesChecked, scrub.BytesTotal, scrub.Found,
-                scrub.Repaired, scrub.Remaining, scrub.FirstRemaining, scrub.Skipped, scrub.SkipReason);
-        }, timeout: null, ct);
+        var response = await admin.AskNodeAsync<T>(node, $"Could not scrub node {node}", request, timeout: null, ct).ConfigureAwait(false);
+        return scrubOf(response) is not { } scrub ? null : new ScrubProgress(
+            scrub.State != Unknown, scrub.State == Running, scrub.State == Cancelled, scrub.BytesChecked, scrub.BytesTotal, scrub.Found,
+            scrub.Repaired, scrub.Remaining, scrub.FirstRemaining, scrub.Skipped, scrub.SkipReason);
     }
 }

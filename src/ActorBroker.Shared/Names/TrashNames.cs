@@ -1,16 +1,10 @@
 namespace ActorBroker;
 
-/// <summary>The protocol values of the trash, which the tagged fields <c>Trash</c> and <c>Notices</c> of DescribeCluster carry.</summary>
+/// <summary>The names that the trash's requests and a node's notices carry.</summary>
 internal static class TrashNames
 {
-    /// <summary>The actions. <c>Open</c> begins a restore: it describes one entry and the node's copies of it, and is audited.</summary>
-    public const sbyte List = 0, Open = 1, Read = 2, Purge = 3;
-
-    /// <summary>Makes a hidden topic visible again. The second action does so even if records may be missing.</summary>
-    public const sbyte Undelete = 4, UndeleteWithLoss = 5;
-
-    /// <summary>Ends an alarm, and keeps its data.</summary>
-    public const sbyte AcceptAlarm = 6;
+    /// <summary>What a node's trash does with an entry. <c>Open</c> begins a restore: it describes the node's copies.</summary>
+    public const sbyte Open = 1, Read = 2, Purge = 3;
 
     /// <summary>The kinds of entries that the metadata records.</summary>
     public const string Deleted = "deleted", Retention = "retention";

@@ -1,7 +1,7 @@
 using ActorBroker.Administration.Lineage;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Handlers.ClusterInfo;
+using ActorBroker.Sessions.Handlers.Extensions;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;

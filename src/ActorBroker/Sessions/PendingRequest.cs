@@ -24,6 +24,9 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
     public RequestHeader Header { get; } = header;
 
+    /// <summary>The header of the DescribeCluster request in which a client of the previous release has sent this one, or null.</summary>
+    public RequestHeader? Wrapper { get; init; }
+
     /// <summary>The request's sequence number in its connection. It routes the replies to inner requests, which are the messages that the
     /// handler sends to other actors.</summary>
     public long RequestNumber { get; } = requestNumber;
@@ -165,8 +168,11 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
         Access?.Complete(this, response);
         response.ThrottleTimeMs = Quotas.Pause(Header.Key);
+        var (header, body) = Wrapper is { } wrapper
+            ? (wrapper, PreviousReleaseRequests.Wrap((IResponseWithError)response))
+            : (Header, response);
         Response = new WireWriter();
-        ResponseEncoder.Encode(Response, Header.Key, Header.Version, Header.CorrelationId, response);
+        ResponseEncoder.Encode(Response, header.Key, header.Version, header.CorrelationId, body);
         ChargeResponseMemory(Response);
         Finish();
     }

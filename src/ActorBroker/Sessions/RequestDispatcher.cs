@@ -87,9 +87,22 @@ internal sealed class RequestDispatcher(
             }
         }
 
+        Serve(request, handler, body, reader.LongestString);
+    }
+
+    private void Serve(PendingRequest request, RequestHandler handler, IRequest body, int longestString)
+    {
+        // The previous release's form of an extension request gets the ACLs, the audit entry and the handler of that request.
+        if (body is DescribeClusterRequest wrapper && PreviousReleaseRequests.Unwrap(wrapper) is { } unwrapped)
+        {
+            (handler, body) = (table.Find(unwrapped.Api)!, unwrapped);
+            var header = request.Header with { Key = body.Api, Version = 0 };
+            request = new(session, header, request.RequestNumber, request.FrameBytes) { Wrapper = request.Header };
+        }
+
         Add(request);
-        request.Admit(handler, body, reader.LongestString);
-        session.Quotas.Pause(header.Key);    // throttle now, or pipelined requests would be served before the response
+        request.Admit(handler, body, longestString);
+        session.Quotas.Pause(request.Header.Key);    // throttle now, or pipelined requests would be served before the response
         requests.Count(request);
     }
 

@@ -25,9 +25,9 @@ internal abstract class RequestHandler(ApiKey key, short min, short max)
 internal abstract class RequestHandler<TRequest>(ApiKey key, short min, short max) : RequestHandler(key, min, max)
     where TRequest : class, IRequest
 {
-    /// <summary>Serves the versions in <see cref="ApiVersions.Served"/>.</summary>
+    /// <summary>Serves the versions of <see cref="ApiVersions.ServedOf"/>.</summary>
     protected RequestHandler(ApiKey key)
-        : this(key, ApiVersions.Served[key].Min, ApiVersions.Served[key].Max)
+        : this(key, ApiVersions.ServedOf(key).Min, ApiVersions.ServedOf(key).Max)
     {
     }
 

@@ -5,6 +5,7 @@ using ActorBroker.Sessions.Handlers.Admin;
 using ActorBroker.Sessions.Handlers.ClusterInfo;
 using ActorBroker.Sessions.Handlers.Configs;
 using ActorBroker.Sessions.Handlers.ConsumerGroups;
+using ActorBroker.Sessions.Handlers.Extensions;
 using ActorBroker.Sessions.Handlers.Peers;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Sessions.Handlers.Transactional;
@@ -13,17 +14,19 @@ using ActorBroker.Sessions.Sharing;
 namespace ActorBroker.Sessions;
 
 /// <summary>The APIs that are served, each by one handler. An API without a handler is not advertised.</summary>
-/// <remarks>Immutable and thread-safe. The supported versions of each API are in <see cref="ApiVersions.Served"/>.</remarks>
+/// <remarks>Immutable and thread-safe. The supported versions of each API come from <see cref="ApiVersions.ServedOf"/>.</remarks>
 internal sealed class RequestTable
 {
     private readonly RequestHandler?[] _byKey;
-    private readonly Dictionary<ApiKey, RequestHandler> _forPeers;
+
+    /// <summary>The extension and peer APIs, whose keys are too high for an array.</summary>
+    private readonly Dictionary<ApiKey, RequestHandler> _own;
 
     public RequestTable(IEnumerable<RequestHandler> handlers)
     {
-        var byAudience = handlers.ToLookup(handler => IsForPeers(handler.Key));
-        _forPeers = byAudience[true].ToDictionary(handler => handler.Key);
-        var all = byAudience[false].OrderBy(handler => handler.Key).ToArray();
+        var byOrigin = handlers.ToLookup(handler => ApiVersions.IsExtension(handler.Key) || IsForPeers(handler.Key));
+        _own = byOrigin[true].ToDictionary(handler => handler.Key);
+        var all = byOrigin[false].OrderBy(handler => handler.Key).ToArray();
         _byKey = new RequestHandler?[(int)all[^1].Key + 1];
         foreach (var handler in all)
         {
@@ -31,6 +34,8 @@ internal sealed class RequestTable
             _byKey[(int)handler.Key] = handler;
         }
     }
+
+    private IEnumerable<RequestHandler> All => _byKey.OfType<RequestHandler>().Concat(_own.Values);
 
     /// <summary>The table of a node.</summary>
     public static RequestTable Default()
@@ -93,6 +98,7 @@ internal sealed class RequestTable
             new CreateAclsHandler(),
             new DeleteAclsHandler(),
             .. ShareHandlers(),
+            .. ExtensionHandlers(),
             new PeerHelloHandler(),
             new PeerProofHandler(),
             new PeerMessagesHandler(),
@@ -111,19 +117,36 @@ internal sealed class RequestTable
         new DeleteShareGroupOffsetsHandler(),
     ];
 
+    private static RequestHandler[] ExtensionHandlers() =>
+    [
+        new DescribeNodeMetricsHandler(),
+        new DescribeNodeClientsHandler(),
+        new StartScrubHandler(),
+        new DescribeScrubHandler(),
+        new CancelScrubsHandler(),
+        new RebalanceClusterHandler(),
+        new ListTrashHandler(),
+        new OpenTrashEntryHandler(),
+        new ReadTrashEntryHandler(),
+        new PurgeTrashEntryHandler(),
+        new UndeleteTopicHandler(),
+        new AcceptAlarmHandler(),
+    ];
+
     /// <summary>A copy of the table in which every client handler is wrapped.</summary>
     public RequestTable With(Func<RequestHandler, RequestHandler> wrap) =>
-        new([.. _byKey.OfType<RequestHandler>().Select(wrap), .. _forPeers.Values]);
+        new(All.Select(handler => IsForPeers(handler.Key) ? handler : wrap(handler)));
 
     public RequestHandler? Find(ApiKey key) =>
-        (int)key >= 0 && (int)key < _byKey.Length ? _byKey[(int)key] : _forPeers.GetValueOrDefault(key);
+        (int)key >= 0 && (int)key < _byKey.Length ? _byKey[(int)key] : _own.GetValueOrDefault(key);
 
     /// <summary>Whether the API is only for peers.</summary>
     public static bool IsForPeers(ApiKey key) => key >= ApiKey.PeerHello;
 
     /// <summary>The ApiVersions response. It omits the peer APIs.</summary>
     /// <param name="includesZeroMinFeatures">Whether to list features whose minimum level is 0 (KIP-1022).</param>
-    public ApiVersionsResponse Describe(ErrorCode error, bool includesZeroMinFeatures = false)
+    /// <param name="includesExtensions">Whether to list the client APIs that Kafka lacks.</param>
+    public ApiVersionsResponse Describe(ErrorCode error, bool includesZeroMinFeatures = false, bool includesExtensions = false)
     {
         var response = new ApiVersionsResponse
         {
@@ -139,9 +162,9 @@ internal sealed class RequestTable
             }
         }
 
-        foreach (var handler in _byKey)
+        foreach (var handler in All)
         {
-            if (handler is not null)
+            if (ApiVersions.IsExtension(handler.Key) ? includesExtensions : !IsForPeers(handler.Key))
             {
                 response.ApiKeys.Add(new ApiVersionsResponse.ApiVersion
                 {

@@ -30,7 +30,7 @@ internal static class ClientWorkarounds
     /// <remarks>Client: librdkafka. Test: The_transaction_after_an_abort_with_a_lost_response_is_stored_whole.</remarks>
     public const ErrorCode ReusedSequenceError = ErrorCode.UnknownProducerId;
 
-    private const string NativeClient = "actorbroker";
+    internal const string NativeClient = "actorbroker";
 
     private static readonly TimeSpan RevocationDelayMax = TimeSpan.FromMilliseconds(100);
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Scrubbing;
-using ActorBroker.Sessions.Handlers.ClusterInfo;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
@@ -73,8 +72,8 @@ internal sealed class RepairBenchmark(NodeFleet fleet, int megabytes, Cancellati
         _log.FlipAtRandom(Folders, Flips, _random);
         var (id, started) = (Guid.NewGuid(), Stopwatch.GetTimestamp());
         var reading = _log.CountWrongAsync(0, _log.Count, end);
-        var scrubs = await ScrubAsync(ScrubOperation.Start, id, RequestedRate);
-        for (; scrubs.Any(each => each.State == (sbyte)ScrubState.Running); scrubs = await ScrubAsync(ScrubOperation.Describe, id))
+        var scrubs = await StartScrubAsync(id, RequestedRate);
+        for (; scrubs.Any(each => each.State == (sbyte)ScrubState.Running); scrubs = await DescribeScrubAsync(id))
         {
             await Pause.ForAsync(TimeSpan.FromMilliseconds(50), end);
         }
@@ -99,9 +98,9 @@ internal sealed class RepairBenchmark(NodeFleet fleet, int megabytes, Cancellati
         for (var i = 0; i < Rounds; i++)
         {
             await steady.AppendForAsync(round, quiet.Add, end);
-            await ScrubAsync(ScrubOperation.Start, Guid.NewGuid(), BackgroundRate);
+            await StartScrubAsync(Guid.NewGuid(), BackgroundRate);
             await steady.AppendForAsync(round, scrubbing.Add, end);
-            if ((await ScrubAsync(ScrubOperation.Cancel, Guid.Empty)).Any(each => each.State != (sbyte)ScrubState.Cancelled))
+            if ((await CancelScrubsAsync()).Any(each => each.State != (sbyte)ScrubState.Cancelled))
             {
                 throw new InvalidOperationException("the scrub ended before the round: use at least --megabytes 30");
             }
@@ -115,15 +114,20 @@ internal sealed class RepairBenchmark(NodeFleet fleet, int megabytes, Cancellati
         static double P99(List<double> all) => all.Order().ElementAt(all.Count * 99 / 100);
     }
 
-    private async Task<DescribeClusterResponse.ScrubData[]> ScrubAsync(sbyte action, Guid id, long bytesPerSecond = 0)
+    private Task<ScrubData[]> StartScrubAsync(Guid id, long bytesPerSecond) => AskAllAsync<StartScrubResponse>(
+        new StartScrubRequest { ScrubId = id, Topic = "known", BytesPerSecond = bytesPerSecond }, response => response.Scrub);
+
+    private Task<ScrubData[]> DescribeScrubAsync(Guid id) =>
+        AskAllAsync<DescribeScrubResponse>(new DescribeScrubRequest { ScrubId = id }, response => response.Scrub);
+
+    private Task<ScrubData[]> CancelScrubsAsync() =>
+        AskAllAsync<CancelScrubsResponse>(new CancelScrubsRequest(), response => response.Scrub);
+
+    private async Task<ScrubData[]> AskAllAsync<T>(IRequest request, Func<T, ScrubData?> scrubOf)
+        where T : IResponseWithError
     {
-        var request = new DescribeClusterRequest
-        {
-            Scrub = new() { Action = action, ScrubId = id, Topic = "known", BytesPerSecond = bytesPerSecond },
-        };
-        var responses = await Task.WhenAll(
-            fleet.Ids.Select(node => KafkaClient.AskOnceAsync<DescribeClusterResponse>(fleet.KafkaPort(node), request, end)));
+        var responses = await Task.WhenAll(fleet.Ids.Select(node => KafkaClient.AskOnceAsync<T>(fleet.KafkaPort(node), request, end)));
         return [.. responses.Select(
-            each => each.Scrub ?? throw new InvalidOperationException($"{(ErrorCode)each.ErrorCode}: {each.ErrorMessage}"))];
+            each => scrubOf(each) ?? throw new InvalidOperationException($"{(ErrorCode)each.ErrorCode}: {each.ErrorMessage}"))];
     }
 }

@@ -23,6 +23,7 @@ internal sealed class NodeTarget : FuzzTarget
         Seeds =
         [
             .. Captured,
+            .. ExtensionSeeds.All,
             .. new IRequest[]
             {
                 KafkaRequests.Produce("fuzzed", 0, KafkaRequests.Batch("one", "two")),

@@ -15,7 +15,7 @@ internal sealed class RequestTarget : FuzzTarget
     public override int Weight => 60;
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; } =
-        [.. TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-"), .. ShareTarget.Frames];
+        [.. TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-"), .. ShareTarget.Frames, .. ExtensionSeeds.All];
 
     public override void Try(FuzzSeed seed, byte[] input)
     {

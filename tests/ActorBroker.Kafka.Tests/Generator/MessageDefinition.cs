@@ -54,6 +54,9 @@ internal sealed class FieldDefinition(string name, string type, Versions version
     public List<FieldDefinition> Fields { get; } = [];
 
     public bool IsNullable => Nullable != Versions.None;
+
+    /// <summary>The names of primitive types are in lower case.</summary>
+    public bool IsStruct => char.IsUpper(ElementType[0]);
 }
 
 /// <summary>One message of a definition file: a header line, then one line per field, indented under its parent.</summary>

@@ -32,7 +32,13 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Line("");
         Line("namespace ActorBroker.Kafka.Messages;");
         Line("");
-        var baseList = message.Kind switch { "request" => " : IRequest", "response" => " : IResponse", _ => "" };
+        var baseList = message.Kind switch
+        {
+            "request" => " : IRequest",
+            "response" when HasField("ErrorCode") && HasField("ErrorMessage") => " : IResponseWithError",
+            "response" => " : IResponse",
+            _ => "",
+        };
         var last = message.Versions.Max;
         Line(FormattableString.Invariant($"/// <summary>{message.Name}, versions {message.Versions.Min} to {last}.</summary>"));
         Line($"internal sealed class {message.Name}{baseList}");
@@ -55,6 +61,11 @@ internal sealed class MessageGenerator(MessageDefinition message)
 
         Close();
     }
+
+    private bool HasField(string name) => message.Fields.Exists(field => field.Name == name);
+
+    /// <summary>A structure that is defined elsewhere has one version, whichever message carries it.</summary>
+    private string VersionOf(string type, string version = "version") => _structs.ContainsKey(type) ? version : "0";
 
     /// <summary>A nested type cannot have the same name as a property.</summary>
     private string TypeName(string name) => HasProperty(message.Fields, name) ? name + "Data" : name;
@@ -211,18 +222,10 @@ internal sealed class MessageGenerator(MessageDefinition message)
             return;
         }
 
-        if (_structs.ContainsKey(field.ElementType))
+        if (field.IsStruct)
         {
-            var read = $"message.{field.Name} = {TypeName(field.ElementType)}.Read(ref reader, version);";
-            if (field.IsNullable)
-            {
-                Line($"message.{field.Name} = reader.ReadInt8() < 0 ? null : {TypeName(field.ElementType)}.Read(ref reader, version);");
-            }
-            else
-            {
-                Line(read);
-            }
-
+            var read = ReadValue(field.ElementType, flexible, field);
+            Line($"message.{field.Name} = {(field.IsNullable ? "reader.ReadInt8() < 0 ? null : " : "")}{read};");
             return;
         }
 
@@ -248,7 +251,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             "uuid" => "reader.ReadUuid()",
             "string" => Choose($"reader.ReadNullableString({flexible})", $"reader.ReadString({flexible})"),
             "bytes" or "records" => Choose($"reader.ReadNullableBytes({flexible})", $"reader.ReadBytes({flexible})"),
-            _ => $"{TypeName(type)}.Read(ref reader, version)",
+            _ => $"{TypeName(type)}.Read(ref reader, {VersionOf(type)})",
         };
     }
 
@@ -328,7 +331,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             Line($"foreach (var element in CollectionsMarshal.AsSpan({value}))");
             Open();
             Line(
-                _structs.ContainsKey(field.ElementType)
+                field.IsStruct
                     ? $"element.Write({writer}, {version});"
                     : WriteValue(field.ElementType, flexible, writer, "element", false));
             Close();
@@ -340,16 +343,16 @@ internal sealed class MessageGenerator(MessageDefinition message)
             return;
         }
 
-        if (_structs.ContainsKey(field.ElementType))
+        if (field.IsStruct)
         {
             if (field.IsNullable)
             {
                 Line($"{writer}.WriteInt8({value} is null ? (sbyte)-1 : (sbyte)1);");
-                Line($"{value}?.Write({writer}, {version});");
+                Line($"{value}?.Write({writer}, {VersionOf(field.ElementType, version)});");
             }
             else
             {
-                Line($"{value}{(field.Tag >= 0 ? "!" : "")}.Write({writer}, {version});");
+                Line($"{value}{(field.Tag >= 0 ? "!" : "")}.Write({writer}, {VersionOf(field.ElementType, version)});");
             }
 
             return;
@@ -397,7 +400,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             return $"List<{ElementType(field)}>{(field.IsNullable ? "?" : "")}";
         }
 
-        var isAbsent = field.IsNullable || (field.Tag >= 0 && _structs.ContainsKey(field.ElementType));
+        var isAbsent = field.IsNullable || (field.Tag >= 0 && field.IsStruct);
         return ElementType(field) + (isAbsent ? "?" : "");
     }
 
@@ -424,7 +427,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             return field.Default == "null" ? "" : " = [];";
         }
 
-        if (_structs.ContainsKey(field.ElementType))
+        if (field.IsStruct)
         {
             return field.IsNullable || field.Tag >= 0 ? "" : " = new();";
         }
@@ -445,7 +448,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
                 : $"{Storage(field)}?.Count > 0";
         }
 
-        if (_structs.ContainsKey(field.ElementType) || field.Default == "null")
+        if (field.IsStruct || field.Default == "null")
         {
             return $"{field.Name} is not null";
         }
@@ -480,7 +483,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             .Where(field => field.Versions.Contains(version) && !field.Tagged.Contains(version))
             .Sum(
                 field => field.IsArray ? (message.Flexible.Contains(version) ? 1 : 4)
-                    : field.IsNullable && _structs.ContainsKey(field.ElementType) ? 1 : MinBytes(field.ElementType));
+                    : field.IsNullable && field.IsStruct ? 1 : MinBytes(field.ElementType));
 
     /// <summary>The condition for the versions in which the field is untagged; null if it is always tagged.</summary>
     private string? UntaggedCondition(FieldDefinition field)

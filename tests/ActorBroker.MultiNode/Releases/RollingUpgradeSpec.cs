@@ -21,6 +21,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
         await upgrade.ReplaceAsync(1, Current, isKilled: false);
         Assert.Matches("node 2 runs an older.*node 3 runs an older", await Tool.RunAsync(cluster[2], "cluster upgrade finalize", 1));
         Assert.Matches(@"(?s)2 +1\.5\.0.*any node can return to 1\.5\.0", await Tool.RunAsync(cluster[2], "cluster upgrade status"));
+        await AssertOperableAsync(cluster[2]);
         await upgrade.CompleteAsync();
         await CreateTopicAsync(cluster[1], "mistake");
         await Tool.RunAsync(cluster[1], "topics delete mistake");
@@ -52,6 +53,18 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
     {
         using var admin = node.Admin();
         await admin.CreateTopicAsync(new NewTopic(name, ReplicatedLoad.Partitions, ReplicationFactor: 3), timeout: Cluster.TimeLimit);
+    }
+
+    /// <summary>This version's tool reaches the nodes of both releases, each with the requests that it knows.</summary>
+    private static async Task AssertOperableAsync(ClusterNode node)
+    {
+        await CreateTopicAsync(node, "scratch");
+        await Tool.RunAsync(node, "cluster scrub scratch --wait");
+        await Tool.RunAsync(node, "topics delete scratch");
+        await Tool.RunAsync(node, "trash restore scratch");
+        await Tool.RunAsync(node, "topics delete scratch");
+        await Tool.RunAsync(node, "trash purge scratch");
+        await Tool.RunAsync(node, "trash restore scratch", exitCode: 1);
     }
 
     private Task RunAsync(Func<Upgrade, Task> steps) => Cluster.RunAsync(3, output, async cluster =>

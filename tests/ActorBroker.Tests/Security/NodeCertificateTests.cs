@@ -40,7 +40,7 @@ public sealed class NodeCertificateTests : IDisposable
         using var meter = new MeterReading(node: 681);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 681, Config = config, Clock = _clock });
         await using var client = await KafkaClient.ConnectAsync(node);
-        var described = await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeMetrics = true }, 0);
+        var described = await client.AskAsync<DescribeNodeMetricsResponse>(new DescribeNodeMetricsRequest(), 0);
 
         Assert.Equal(daysLeft * 86_400, meter.Read()["certificate.remaining"]);
         Assert.Equal(notice, described.Metrics!.Notices.SingleOrDefault()?.Kind);

@@ -11,6 +11,7 @@ public sealed class RequestTableTests
     {
         var table = RequestTable.Default();
         Assert.All(ApiVersions.Served.Keys, key => Assert.NotNull(table.Find(key)));
+        Assert.All(Enum.GetValues<ApiKey>().Where(ApiVersions.IsExtension), key => Assert.NotNull(table.Find(key)));
 
         var used = Enum.GetValues<ApiKey>().Select(key => table.Find(key)?.GetType());
         var handlers = typeof(RequestHandler).Assembly.GetTypes()

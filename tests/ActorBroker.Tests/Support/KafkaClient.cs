@@ -147,7 +147,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static short VersionOf(ApiKey api) => ByName.TryGetValue(api, out var version) ? version : ApiVersions.Served[api].Max;
+    private static short VersionOf(ApiKey api) => ByName.TryGetValue(api, out var version) ? version : ApiVersions.ServedOf(api).Max;
 
     private static byte[] Frame(IRequest request, short version, int correlationId, string clientId = "test")
     {

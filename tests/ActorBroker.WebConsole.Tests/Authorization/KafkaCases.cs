@@ -1,12 +1,10 @@
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Sessions.Handlers.ClusterInfo;
 
 namespace ActorBroker.WebConsole.Tests.Authorization;
 
 /// <summary>Every request and tagged field of the Kafka port, with who may send it. This repeats the node's rules on purpose.</summary>
 internal static class KafkaCases
 {
-    private const sbyte UnknownAction = 99;
     private static readonly Public BeforeAuthentication = new("it comes before authentication");
 
     private static readonly KafkaCase[] Connection =
@@ -164,32 +162,39 @@ internal static class KafkaCases
         new(new UnregisterBrokerRequest { BrokerId = 9, MayLoseData = true }, 0, new Needs("Alter Cluster")),
         new(new DescribeUserScramCredentialsRequest { IncludeVerifiers = true }, 0, new Needs("Alter Cluster"), "Verifier"),
         new(new AlterUserScramCredentialsRequest { Upsertions = [new() { Name = "u", Verifier = "v" }] }, 0, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { IncludeMetrics = true }, 1, new Needs("Describe Cluster"), "Metrics"),
-        new(new DescribeClusterRequest { IncludeMetrics = true }, 1, new Filtered("Describe Cluster")),
-        new(new DescribeClusterRequest { IncludeClients = true }, 1, new Filtered("Describe Cluster"), "Clients"),
-        new(new DescribeClusterRequest { Scrub = new() }, 1, new Needs("Alter Cluster"), "Scrub"),
-        new(new DescribeClusterRequest { Rebalance = RebalanceOperation.DryRun }, 1, new Needs("Describe Cluster"), "Rebalance"),
-        new(new DescribeClusterRequest { Rebalance = RebalanceOperation.Start }, 1, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { Rebalance = UnknownAction }, 1, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.List } }, 1, new Filtered("Describe Cluster"), "Trash"),
-        new(new DescribeClusterRequest { Trash = new() { IncludeSizes = true } }, 1, new Filtered("Describe Cluster"), "Trash"),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Open, Topic = "t" } }, 1, new Needs("Read Topic t")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Read, Topic = "t" } }, 1, new Needs("Read Topic t")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Purge, Topic = "t" } }, 1, new Needs("Delete Topic t")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.AcceptAlarm, Topic = "t" } }, 1, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Undelete, Topic = "t" } }, 1,
-            new Needs("Read Topic t, Create Topic t")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.UndeleteWithLoss, Topic = "t" } }, 1,
-            new Needs("Read Topic t, Create Topic t")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Undelete, Topic = "" } }, 1, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { Trash = new() { Action = TrashNames.Read, Topic = "" } }, 1, new Needs("Alter Cluster")),
-        new(new DescribeClusterRequest { Trash = new() { Action = UnknownAction, Topic = "t" } }, 1, new Needs("Alter Cluster")),
+    ];
+
+    /// <summary>Each with the field of the DescribeCluster response that it has in the previous release.</summary>
+    private static readonly (IRequest Request, Access Access, string Field)[] ExtensionRequests =
+    [
+        (new DescribeNodeMetricsRequest(), new Needs("Describe Cluster"), "Metrics"),
+        (new DescribeNodeMetricsRequest(), new Filtered("Describe Cluster"), "Metrics"),
+        (new DescribeNodeClientsRequest(), new Filtered("Describe Cluster"), "Clients"),
+        (new StartScrubRequest(), new Needs("Alter Cluster"), "Scrub"),
+        (new DescribeScrubRequest(), new Needs("Alter Cluster"), "Scrub"),
+        (new CancelScrubsRequest(), new Needs("Alter Cluster"), "Scrub"),
+        (new RebalanceClusterRequest { IsDryRun = true }, new Needs("Describe Cluster"), "Rebalance"),
+        (new RebalanceClusterRequest(), new Needs("Alter Cluster"), "Rebalance"),
+        (new ListTrashRequest(), new Filtered("Describe Cluster"), "Trash"),
+        (new ListTrashRequest { IncludeSizes = true }, new Filtered("Describe Cluster"), "Trash"),
+        (new OpenTrashEntryRequest { Topic = "t" }, new Needs("Read Topic t"), "Trash"),
+        (new OpenTrashEntryRequest(), new Needs("Alter Cluster"), "Trash"),
+        (new ReadTrashEntryRequest { Topic = "t" }, new Needs("Read Topic t"), "Trash"),
+        (new ReadTrashEntryRequest(), new Needs("Alter Cluster"), "Trash"),
+        (new PurgeTrashEntryRequest { Topic = "t" }, new Needs("Delete Topic t"), "Trash"),
+        (new PurgeTrashEntryRequest(), new Needs("Alter Cluster"), "Trash"),
+        (new UndeleteTopicRequest { Topic = "t" }, new Needs("Read Topic t, Create Topic t"), "Trash"),
+        (new UndeleteTopicRequest { Topic = "t", AcceptsLoss = true }, new Needs("Read Topic t, Create Topic t"), "Trash"),
+        (new UndeleteTopicRequest(), new Needs("Alter Cluster"), "Trash"),
+        (new AcceptAlarmRequest { Topic = "t" }, new Needs("Alter Cluster"), "Trash"),
     ];
 
     /// <param name="topicId">The ID of the topic <c>t</c>.</param>
     public static KafkaCase[] All(Guid topicId) =>
     [
         .. Connection, .. Topics, .. Groups, .. Transactions, .. Cluster, .. Extensions,
+        .. ExtensionRequests.Select(each => new KafkaCase(each.Request, 0, each.Access)),
+        .. ExtensionRequests.Select(each => new KafkaCase(PreviousReleaseRequests.Wrap(each.Request)!, 1, each.Access, each.Field)),
 
         // Kafka's fields for followers give no more than a consumer gets.
         new(new FetchRequest

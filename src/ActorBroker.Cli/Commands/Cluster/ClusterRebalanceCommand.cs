@@ -3,7 +3,8 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+using ActorBroker.Kafka.Messages;
+using static ActorBroker.Kafka.Messages.RebalanceData;
 
 namespace ActorBroker.Cli.Commands.Cluster;
 

@@ -1,3 +1,4 @@
+# The tagged fields are the form that the extension requests have in release 1.5.0; see PreviousReleaseRequests. Add none.
 request DescribeClusterRequest key=60 versions=0-2 flexible=0+
   IncludeClusterAuthorizedOperations bool 0+
   EndpointType int8 1+ default=1
@@ -91,15 +92,6 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       Text string 0+
     RepairedBeforeCleanScrub int64 0+ tag=9:0+ default=0
   Scrub ScrubData 0+ null=0+ tag=1001:0+ default=null
-    State int8 0+
-    BytesChecked int64 0+
-    BytesTotal int64 0+
-    Found int32 0+
-    Repaired int32 0+
-    Remaining int32 0+
-    FirstRemaining string 0+ null=0+ default=null
-    Skipped int32 0+
-    SkipReason string 0+ null=0+ default=null
   Clients ClientsData 0+ null=0+ tag=1002:0+ default=null
     ObservedMs int64 0+
     IsRestricted bool 0+
@@ -124,23 +116,6 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         SchemaGuid uuid 0+
         IdleMs int64 0+
   Rebalance RebalanceData 0+ null=0+ tag=1003:0+ default=null
-    Obstacle string 0+ null=0+ default=null
-    Note string 0+ null=0+ default=null
-    Nodes []RebalanceNode 0+
-      BrokerId int32 0+
-      BytesPerSecond float64 0+
-      RequestsPerSecond float64 0+
-      Load float64 0+
-      PlannedLoad float64 0+
-      DiskBytes int64 0+
-      PlannedDiskBytes int64 0+
-    Steps []RebalanceStep 0+
-      Topic string 0+ null=0+ default=null
-      PartitionIndex int32 0+
-      LeaderFrom int32 0+
-      ReplicaFrom int32 0+
-      To int32 0+
-      Reason string 0+
   Trash TrashData 0+ null=0+ tag=1004:0+ default=null
     Entries []TrashEntryData 0+
       EntryId string 0+

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterPartitionReassignmentsResponse, versions 0 to 1.</summary>
-internal sealed class AlterPartitionReassignmentsResponse : IResponse
+internal sealed class AlterPartitionReassignmentsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
 

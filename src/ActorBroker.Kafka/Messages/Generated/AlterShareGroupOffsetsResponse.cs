@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>AlterShareGroupOffsetsResponse, versions 0 to 0.</summary>
-internal sealed class AlterShareGroupOffsetsResponse : IResponse
+internal sealed class AlterShareGroupOffsetsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.AlterShareGroupOffsets;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ConsumerGroupHeartbeatResponse, versions 0 to 1.</summary>
-internal sealed class ConsumerGroupHeartbeatResponse : IResponse
+internal sealed class ConsumerGroupHeartbeatResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.ConsumerGroupHeartbeat;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DeleteShareGroupOffsetsResponse, versions 0 to 0.</summary>
-internal sealed class DeleteShareGroupOffsetsResponse : IResponse
+internal sealed class DeleteShareGroupOffsetsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DeleteShareGroupOffsets;
 

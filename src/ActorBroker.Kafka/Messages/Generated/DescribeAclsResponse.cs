@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeAclsResponse, versions 0 to 3.</summary>
-internal sealed class DescribeAclsResponse : IResponse
+internal sealed class DescribeAclsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DescribeAcls;
 

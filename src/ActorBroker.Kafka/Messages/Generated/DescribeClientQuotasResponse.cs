@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClientQuotasResponse, versions 0 to 1.</summary>
-internal sealed class DescribeClientQuotasResponse : IResponse
+internal sealed class DescribeClientQuotasResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DescribeClientQuotas;
 

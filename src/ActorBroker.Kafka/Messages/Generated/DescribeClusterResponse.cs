@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeClusterResponse, versions 0 to 2.</summary>
-internal sealed class DescribeClusterResponse : IResponse
+internal sealed class DescribeClusterResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DescribeCluster;
 
@@ -97,7 +97,7 @@ internal sealed class DescribeClusterResponse : IResponse
                     reader.ExpectAt(end);
                     break;
                 case 1001:
-                    message.Scrub = reader.ReadInt8() < 0 ? null : ScrubData.Read(ref reader, version);
+                    message.Scrub = reader.ReadInt8() < 0 ? null : ScrubData.Read(ref reader, 0);
                     reader.ExpectAt(end);
                     break;
                 case 1002:
@@ -105,7 +105,7 @@ internal sealed class DescribeClusterResponse : IResponse
                     reader.ExpectAt(end);
                     break;
                 case 1003:
-                    message.Rebalance = reader.ReadInt8() < 0 ? null : RebalanceData.Read(ref reader, version);
+                    message.Rebalance = reader.ReadInt8() < 0 ? null : RebalanceData.Read(ref reader, 0);
                     reader.ExpectAt(end);
                     break;
                 case 1004:
@@ -187,7 +187,7 @@ internal sealed class DescribeClusterResponse : IResponse
             writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
             {
                 inner.WriteInt8(state.Message.Scrub is null ? (sbyte)-1 : (sbyte)1);
-                state.Message.Scrub?.Write(inner, state.Version);
+                state.Message.Scrub?.Write(inner, 0);
             });
         }
 
@@ -205,7 +205,7 @@ internal sealed class DescribeClusterResponse : IResponse
             writer.WriteTag(1003, (Message: this, Version: version), static (inner, state) =>
             {
                 inner.WriteInt8(state.Message.Rebalance is null ? (sbyte)-1 : (sbyte)1);
-                state.Message.Rebalance?.Write(inner, state.Version);
+                state.Message.Rebalance?.Write(inner, 0);
             });
         }
 
@@ -1164,77 +1164,6 @@ internal sealed class DescribeClusterResponse : IResponse
         }
     }
 
-    public sealed class ScrubData
-    {
-        public sbyte State { get; set; }
-
-        public long BytesChecked { get; set; }
-
-        public long BytesTotal { get; set; }
-
-        public int Found { get; set; }
-
-        public int Repaired { get; set; }
-
-        public int Remaining { get; set; }
-
-        public string? FirstRemaining { get; set; }
-
-        public int Skipped { get; set; }
-
-        public string? SkipReason { get; set; }
-
-        public static ScrubData Read(ref WireReader reader, short version)
-        {
-            var message = new ScrubData();
-            message.State = reader.ReadInt8();
-
-            message.BytesChecked = reader.ReadInt64();
-
-            message.BytesTotal = reader.ReadInt64();
-
-            message.Found = reader.ReadInt32();
-
-            message.Repaired = reader.ReadInt32();
-
-            message.Remaining = reader.ReadInt32();
-
-            message.FirstRemaining = reader.ReadNullableString(true);
-
-            message.Skipped = reader.ReadInt32();
-
-            message.SkipReason = reader.ReadNullableString(true);
-
-            reader.SkipTags();
-
-            return message;
-        }
-
-        public void Write(WireWriter writer, short version)
-        {
-            writer.WriteInt8(State);
-
-            writer.WriteInt64(BytesChecked);
-
-            writer.WriteInt64(BytesTotal);
-
-            writer.WriteInt32(Found);
-
-            writer.WriteInt32(Repaired);
-
-            writer.WriteInt32(Remaining);
-
-            writer.WriteNullableString(FirstRemaining, true);
-
-            writer.WriteInt32(Skipped);
-
-            writer.WriteNullableString(SkipReason, true);
-
-            writer.WriteUnsignedVarInt(0);
-
-        }
-    }
-
     public sealed class ClientsData
     {
         private List<ClientData>? _entries;
@@ -1456,203 +1385,6 @@ internal sealed class DescribeClusterResponse : IResponse
             writer.WriteUuid(SchemaGuid);
 
             writer.WriteInt64(IdleMs);
-
-            writer.WriteUnsignedVarInt(0);
-
-        }
-    }
-
-    public sealed class RebalanceData
-    {
-        private List<RebalanceNode>? _nodes;
-
-        private List<RebalanceStep>? _steps;
-
-        public string? Obstacle { get; set; }
-
-        public string? Note { get; set; }
-
-        public List<RebalanceNode> Nodes { get => _nodes ??= []; set => _nodes = value; }
-
-        public List<RebalanceStep> Steps { get => _steps ??= []; set => _steps = value; }
-
-        public static RebalanceData Read(ref WireReader reader, short version)
-        {
-            var message = new RebalanceData();
-            message.Obstacle = reader.ReadNullableString(true);
-
-            message.Note = reader.ReadNullableString(true);
-
-            {
-                var count = reader.ReadArrayCount(true, 53);
-                if (count < 0)
-                {
-                    reader.NotNull();
-                }
-                else if (count > 0)
-                {
-                    var list = new List<RebalanceNode>(Math.Min(count, 1024));
-                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
-                    {
-                        list.Add(RebalanceNode.Read(ref reader, version));
-                    }
-
-                    message.Nodes = list;
-                }
-            }
-
-            {
-                var count = reader.ReadArrayCount(true, 19);
-                if (count < 0)
-                {
-                    reader.NotNull();
-                }
-                else if (count > 0)
-                {
-                    var list = new List<RebalanceStep>(Math.Min(count, 1024));
-                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
-                    {
-                        list.Add(RebalanceStep.Read(ref reader, version));
-                    }
-
-                    message.Steps = list;
-                }
-            }
-
-            reader.SkipTags();
-
-            return message;
-        }
-
-        public void Write(WireWriter writer, short version)
-        {
-            writer.WriteNullableString(Obstacle, true);
-
-            writer.WriteNullableString(Note, true);
-
-            writer.WriteArrayCount(_nodes?.Count ?? 0, true);
-            foreach (var element in CollectionsMarshal.AsSpan(_nodes))
-            {
-                element.Write(writer, version);
-            }
-
-            writer.WriteArrayCount(_steps?.Count ?? 0, true);
-            foreach (var element in CollectionsMarshal.AsSpan(_steps))
-            {
-                element.Write(writer, version);
-            }
-
-            writer.WriteUnsignedVarInt(0);
-
-        }
-    }
-
-    public sealed class RebalanceNode
-    {
-        public int BrokerId { get; set; }
-
-        public double BytesPerSecond { get; set; }
-
-        public double RequestsPerSecond { get; set; }
-
-        public double Load { get; set; }
-
-        public double PlannedLoad { get; set; }
-
-        public long DiskBytes { get; set; }
-
-        public long PlannedDiskBytes { get; set; }
-
-        public static RebalanceNode Read(ref WireReader reader, short version)
-        {
-            var message = new RebalanceNode();
-            message.BrokerId = reader.ReadInt32();
-
-            message.BytesPerSecond = reader.ReadFloat64();
-
-            message.RequestsPerSecond = reader.ReadFloat64();
-
-            message.Load = reader.ReadFloat64();
-
-            message.PlannedLoad = reader.ReadFloat64();
-
-            message.DiskBytes = reader.ReadInt64();
-
-            message.PlannedDiskBytes = reader.ReadInt64();
-
-            reader.SkipTags();
-
-            return message;
-        }
-
-        public void Write(WireWriter writer, short version)
-        {
-            writer.WriteInt32(BrokerId);
-
-            writer.WriteFloat64(BytesPerSecond);
-
-            writer.WriteFloat64(RequestsPerSecond);
-
-            writer.WriteFloat64(Load);
-
-            writer.WriteFloat64(PlannedLoad);
-
-            writer.WriteInt64(DiskBytes);
-
-            writer.WriteInt64(PlannedDiskBytes);
-
-            writer.WriteUnsignedVarInt(0);
-
-        }
-    }
-
-    public sealed class RebalanceStep
-    {
-        public string? Topic { get; set; }
-
-        public int PartitionIndex { get; set; }
-
-        public int LeaderFrom { get; set; }
-
-        public int ReplicaFrom { get; set; }
-
-        public int To { get; set; }
-
-        public string Reason { get; set; } = "";
-
-        public static RebalanceStep Read(ref WireReader reader, short version)
-        {
-            var message = new RebalanceStep();
-            message.Topic = reader.ReadNullableString(true);
-
-            message.PartitionIndex = reader.ReadInt32();
-
-            message.LeaderFrom = reader.ReadInt32();
-
-            message.ReplicaFrom = reader.ReadInt32();
-
-            message.To = reader.ReadInt32();
-
-            message.Reason = reader.ReadString(true);
-
-            reader.SkipTags();
-
-            return message;
-        }
-
-        public void Write(WireWriter writer, short version)
-        {
-            writer.WriteNullableString(Topic, true);
-
-            writer.WriteInt32(PartitionIndex);
-
-            writer.WriteInt32(LeaderFrom);
-
-            writer.WriteInt32(ReplicaFrom);
-
-            writer.WriteInt32(To);
-
-            writer.WriteString(Reason, true);
 
             writer.WriteUnsignedVarInt(0);
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeQuorumResponse, versions 0 to 2.</summary>
-internal sealed class DescribeQuorumResponse : IResponse
+internal sealed class DescribeQuorumResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>DescribeUserScramCredentialsResponse, versions 0 to 0.</summary>
-internal sealed class DescribeUserScramCredentialsResponse : IResponse
+internal sealed class DescribeUserScramCredentialsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.DescribeUserScramCredentials;
 

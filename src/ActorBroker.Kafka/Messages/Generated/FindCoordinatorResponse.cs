@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>FindCoordinatorResponse, versions 0 to 6.</summary>
-internal sealed class FindCoordinatorResponse : IResponse
+internal sealed class FindCoordinatorResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.FindCoordinator;
 

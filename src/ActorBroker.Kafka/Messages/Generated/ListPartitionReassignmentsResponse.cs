@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ListPartitionReassignmentsResponse, versions 0 to 0.</summary>
-internal sealed class ListPartitionReassignmentsResponse : IResponse
+internal sealed class ListPartitionReassignmentsResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.ListPartitionReassignments;
 

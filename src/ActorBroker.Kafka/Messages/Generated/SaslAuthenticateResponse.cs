@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>SaslAuthenticateResponse, versions 0 to 2.</summary>
-internal sealed class SaslAuthenticateResponse : IResponse
+internal sealed class SaslAuthenticateResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.SaslAuthenticate;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareAcknowledgeResponse, versions 1 to 2.</summary>
-internal sealed class ShareAcknowledgeResponse : IResponse
+internal sealed class ShareAcknowledgeResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.ShareAcknowledge;
 

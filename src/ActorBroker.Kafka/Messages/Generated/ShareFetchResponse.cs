@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareFetchResponse, versions 1 to 2.</summary>
-internal sealed class ShareFetchResponse : IResponse
+internal sealed class ShareFetchResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.ShareFetch;
 

@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>ShareGroupHeartbeatResponse, versions 1 to 1.</summary>
-internal sealed class ShareGroupHeartbeatResponse : IResponse
+internal sealed class ShareGroupHeartbeatResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.ShareGroupHeartbeat;
 

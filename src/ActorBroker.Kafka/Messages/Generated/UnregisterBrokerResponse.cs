@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>UnregisterBrokerResponse, versions 0 to 0.</summary>
-internal sealed class UnregisterBrokerResponse : IResponse
+internal sealed class UnregisterBrokerResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.UnregisterBroker;
 

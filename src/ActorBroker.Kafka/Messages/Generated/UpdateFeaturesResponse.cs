@@ -10,7 +10,7 @@ using ActorBroker.Kafka.Wire;
 namespace ActorBroker.Kafka.Messages;
 
 /// <summary>UpdateFeaturesResponse, versions 0 to 2.</summary>
-internal sealed class UpdateFeaturesResponse : IResponse
+internal sealed class UpdateFeaturesResponse : IResponseWithError
 {
     public ApiKey Api => ApiKey.UpdateFeatures;
 

@@ -3,7 +3,6 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Handlers.AccessControl;
-using ActorBroker.Sessions.Handlers.ClusterInfo;
 using ActorBroker.Sessions.Handlers.Configs;
 using ActorBroker.Topics;
 
@@ -55,16 +54,14 @@ internal static class AuditedChanges
             .Select(topic => $"{topic}: {(body.ElectionType == 0 ? "preferred" : "unclean")}"),
         AlterPartitionReassignmentsRequest body =>
             body.Topics.Select(topic => $"{Truncate(topic.Name)}: {MessageFormat.Count(topic.Partitions.Count, "partition")}"),
-        DescribeClusterRequest { Scrub: { Action: not ScrubOperation.Describe } scrub } =>
-            [scrub.Action == ScrubOperation.Cancel ? "cancel all scrubs" : $"scrub {Truncate(scrub.Topic ?? "all topics")}"],
-        DescribeClusterRequest { Trash: { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss } trash } =>
-            [$"{Truncate(trash.Topic)}: undelete trash entry {Truncate(trash.EntryId)}"
-                + (trash.Action == TrashNames.UndeleteWithLoss ? ", also if data is lost" : "")],
-        DescribeClusterRequest { Trash: { Action: TrashNames.Open or TrashNames.Purge } trash } =>
-            [$"{Truncate(trash.Topic)}: {(trash.Action == TrashNames.Purge ? "purge" : "restore")} trash entry {Truncate(trash.EntryId)}"],
-        DescribeClusterRequest { Trash: { Action: TrashNames.AcceptAlarm } trash } =>
-            [$"{Truncate(trash.Topic)}: accept alarm {Truncate(trash.EntryId)}"],
-        DescribeClusterRequest { Rebalance: RebalanceOperation.Start } => ["rebalance by load"],
+        StartScrubRequest body => [$"scrub {Truncate(body.Topic ?? "all topics")}"],
+        CancelScrubsRequest => ["cancel all scrubs"],
+        RebalanceClusterRequest { IsDryRun: false } => ["rebalance by load"],
+        OpenTrashEntryRequest body => [$"{Truncate(body.Topic)}: restore trash entry {Truncate(body.EntryId)}"],
+        PurgeTrashEntryRequest body => [$"{Truncate(body.Topic)}: purge trash entry {Truncate(body.EntryId)}"],
+        UndeleteTopicRequest body =>
+            [$"{Truncate(body.Topic)}: undelete trash entry {Truncate(body.EntryId)}{(body.AcceptsLoss ? ", also if data is lost" : "")}"],
+        AcceptAlarmRequest body => [$"{Truncate(body.Topic)}: accept alarm {Truncate(body.EntryId)}"],
         UpdateFeaturesRequest { ValidateOnly: false } body =>
             body.FeatureUpdates.Select(update => $"finalize {Truncate(update.Feature)} = {update.MaxVersionLevel}"),
         UnregisterBrokerRequest body => [$"node {body.BrokerId}{(body.MayLoseData ? ", also if data is lost" : "")}"],

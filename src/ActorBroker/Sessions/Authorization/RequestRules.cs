@@ -3,7 +3,6 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
-using ActorBroker.Sessions.Handlers.ClusterInfo;
 using static ActorBroker.Messages.AccessOperation;
 using static ActorBroker.Messages.ResourceKind;
 
@@ -23,28 +22,6 @@ internal static class RequestRules
         Unrestricted<ApiVersionsRequest>(ApiKey.ApiVersions),
         Unrestricted<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Unrestricted<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
-
-        // Extension fields need permissions: Scrub controls scrubbing, Rebalance balances by load, and IncludeMetrics requests metrics.
-        // An action that is not named here needs Alter on the cluster. The handler filters IncludeClients and the list of the trash.
-        new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster)
-            .ForEntireRequest(body => body switch
-            {
-                { Scrub: null, Rebalance: RebalanceOperation.None, IncludeMetrics: false } => null,
-                { Scrub: null, Rebalance: RebalanceOperation.None or RebalanceOperation.DryRun } => RequiredPermission.OnCluster(Describe),
-                _ => RequiredPermission.OnCluster(Alter),
-            })
-            .ForEntireRequest(body => body.Trash switch
-            {
-                null or { Action: TrashNames.List } => null,
-                { Action: TrashNames.Open or TrashNames.Read, Topic: [_, ..] topic } => On(Read, topic),
-                { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss, Topic: [_, ..] topic } =>
-                    new RequiredPermission(Create, Topic, topic, OrOnCluster: true),
-                { Action: TrashNames.Purge, Topic: [_, ..] topic } => On(Delete, topic),
-                _ => RequiredPermission.OnCluster(Alter),
-            })
-            .ForEntireRequest(body => body.Trash is { Action: TrashNames.Undelete or TrashNames.UndeleteWithLoss, Topic: [_, ..] topic }
-                ? On(Read, topic)
-                : null),
     ];
 
     private static readonly RequestRule[] RecordRules =
@@ -181,6 +158,7 @@ internal static class RequestRules
 
     private static readonly RequestRule[] ClusterRules =
     [
+        Unrestricted<DescribeClusterRequest>(ApiKey.DescribeCluster),
         OnCluster<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers, ClusterAction),
         OnCluster<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs, Describe),
         OnCluster<ElectLeadersRequest>(ApiKey.ElectLeaders, Alter),
@@ -200,8 +178,28 @@ internal static class RequestRules
         OnCluster<DeleteAclsRequest>(ApiKey.DeleteAcls, Alter),
     ];
 
+    // The handlers of the two unrestricted requests filter their responses.
+    private static readonly RequestRule[] ExtensionRules =
+    [
+        OnCluster<DescribeNodeMetricsRequest>(ApiKey.DescribeNodeMetrics, Describe),
+        Unrestricted<DescribeNodeClientsRequest>(ApiKey.DescribeNodeClients),
+        OnCluster<StartScrubRequest>(ApiKey.StartScrub, Alter),
+        OnCluster<DescribeScrubRequest>(ApiKey.DescribeScrub, Alter),
+        OnCluster<CancelScrubsRequest>(ApiKey.CancelScrubs, Alter),
+        new RequestRule<RebalanceClusterRequest>(ApiKey.RebalanceCluster)
+            .ForEntireRequest(body => RequiredPermission.OnCluster(body.IsDryRun ? Describe : Alter)),
+        Unrestricted<ListTrashRequest>(ApiKey.ListTrash),
+        new RequestRule<OpenTrashEntryRequest>(ApiKey.OpenTrashEntry).ForEntireRequest(body => OnTrashEntry(Read, body.Topic)),
+        new RequestRule<ReadTrashEntryRequest>(ApiKey.ReadTrashEntry).ForEntireRequest(body => OnTrashEntry(Read, body.Topic)),
+        new RequestRule<PurgeTrashEntryRequest>(ApiKey.PurgeTrashEntry).ForEntireRequest(body => OnTrashEntry(Delete, body.Topic)),
+        new RequestRule<UndeleteTopicRequest>(ApiKey.UndeleteTopic)
+            .ForEntireRequest(body => OnTrashEntry(Create, body.Topic, orOnCluster: true))
+            .ForEntireRequest(body => OnTrashEntry(Read, body.Topic)),
+        OnCluster<AcceptAlarmRequest>(ApiKey.AcceptAlarm, Alter),
+    ];
+
     private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey =
-        new[] { ConnectionRules, RecordRules, TopicRules, GroupRules, ShareGroupRules, TransactionRules, ClusterRules }
+        new[] { ConnectionRules, RecordRules, TopicRules, GroupRules, ShareGroupRules, TransactionRules, ClusterRules, ExtensionRules }
             .SelectMany(rules => rules).ToFrozenDictionary(rule => rule.Key);
 
     /// <exception cref="KeyNotFoundException">The API has no rule, so it is never served.</exception>
@@ -264,6 +262,10 @@ internal static class RequestRules
 
     private static RequiredPermission? On(AccessOperation operation, NodeServices node, string? topic, Guid id) =>
         On(operation, NameOf(node, topic, id)) is { } need ? need with { TopicId = id } : null;
+
+    /// <summary>An entry without a topic concerns the cluster.</summary>
+    private static RequiredPermission OnTrashEntry(AccessOperation operation, string topic, bool orOnCluster = false) =>
+        topic.Length > 0 ? new RequiredPermission(operation, Topic, topic, orOnCluster) : RequiredPermission.OnCluster(Alter);
 
     private static RequiredPermission OnConfig(AccessOperation operation, sbyte type, string name) => type switch
     {

@@ -77,7 +77,7 @@ public sealed class TieredNodeTests
         var logged = Assert.IsType<Error>(await log.ReceiveAsync(TimeSpan.FromSeconds(30)));
         Assert.EndsWith("Restore the object, or skip or delete the records before offset 2", $"{logged.Message}", StringComparison.Ordinal);
         await Eventually.TrueAsync(async () =>
-            (await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeMetrics = true }, 2)).Metrics!.Topics
+            (await client.AskAsync<DescribeNodeMetricsResponse>(new DescribeNodeMetricsRequest(), 0)).Metrics!.Topics
             .Single(topic => topic.Name == "t").Replicas[0].LostObject?.EndsWith("before offset 2", StringComparison.Ordinal) == true);
     }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Workarounds;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
@@ -17,7 +18,10 @@ internal sealed class ApiVersionsHandler(Func<RequestTable> table) : RequestHand
         }
 
         request.ClientSoftware = body.ClientSoftwareName;
-        request.Reply(table().Describe(ErrorCode.None, request.Header.Version >= FirstVersionWithZeroMinFeatures));
+
+        // Other clients have no use for the extension requests, and so need not cope with keys that Kafka lacks.
+        var includesExtensions = body.ClientSoftwareName == ClientWorkarounds.NativeClient;
+        request.Reply(table().Describe(ErrorCode.None, request.Header.Version >= FirstVersionWithZeroMinFeatures, includesExtensions));
     }
 
     /// <summary>Letters, digits, '-' and '.', beginning and ending with a letter or digit (KIP-511).</summary>

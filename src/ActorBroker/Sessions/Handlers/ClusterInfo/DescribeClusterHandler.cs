@@ -11,6 +11,13 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
 
     protected override void Handle(PendingRequest request, DescribeClusterRequest body)
     {
+        // The dispatcher has unwrapped every valid one. A response without an error would tell the client that the rest were executed.
+        if (PreviousReleaseRequests.CountIn(body) > 0)
+        {
+            request.Refuse(body, ErrorCode.InvalidRequest, "the tagged fields name an unknown action, or more than one: send a known one");
+            return;
+        }
+
         var image = request.Node.Metadata.Current;
         var response = new DescribeClusterResponse
         {
@@ -38,39 +45,6 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
                 response.Brokers.Add(
                     new() { BrokerId = node.Id.Value, Host = node.Host, Port = node.Port, Rack = node.Rack, IsFenced = !node.IsOnline });
             }
-        }
-
-        // An extension field for the lineage map. It needs no permission, because the response is filtered.
-        if (body.IncludeClients)
-        {
-            var caller = request.Authentication.Permissions;
-            response.Clients = ClientReport.Of(request.Node)
-                .VisibleTo(caller.User, caller.IsSubjectToAcls, need => need.IsSatisfied(caller));
-        }
-
-        if (body.Scrub is { } scrub)
-        {
-            new ScrubOperation(request, response).Run(scrub);
-            return;
-        }
-
-        if (body.Trash is { } trash)
-        {
-            new TrashOperation(request, response).Run(trash);
-            return;
-        }
-
-        if (body.Rebalance != RebalanceOperation.None)
-        {
-            new RebalanceOperation(request, response).Run(body.Rebalance);
-            return;
-        }
-
-        // An extension field that requests the node's metrics.
-        if (body.IncludeMetrics)
-        {
-            new NodeMetricsOperation(request, response).Start();
-            return;
         }
 
         request.Reply(response);

@@ -8,23 +8,21 @@ using ActorBroker.Scrubbing;
 using ActorBroker.Storage;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
-namespace ActorBroker.Sessions.Handlers.ClusterInfo;
+namespace ActorBroker.Sessions.Handlers.Extensions;
 
-/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeMetrics</c> is set. It reads the metrics
-/// that the partitions have published and sends them no message, so idle partitions are not activated. Topics that the client may not
-/// describe are omitted.</summary>
+/// <summary>Collects the node's metrics. It reads the metrics that the partitions have published and sends them no message, so idle
+/// partitions are not activated. Topics that the client may not describe are omitted.</summary>
 /// <remarks>In the response, <c>Positions</c> are committed offsets, <c>Waiting</c> counts delayed records
 /// that are not due yet, and <c>IsFenced</c> marks a failed replica.</remarks>
-internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClusterResponse response) : ScatterGatherOperation(request)
+internal sealed class NodeMetricsOperation(PendingRequest request) : ScatterGatherOperation(request)
 {
     private readonly MetricsData _metrics = new() { DiskBytes = -1, DiskFreeBytes = -1 };
 
-    protected override IResponse Response => response;
+    protected override IResponse Response => new DescribeNodeMetricsResponse { Metrics = _metrics };
 
     public void Start()
     {
         var node = Request.Node;
-        response.Metrics = _metrics;
         (_metrics.Connections, _metrics.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
         var missingStore = node.Storage.Bucket.IsShared
             ? null
@@ -38,7 +36,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request, DescribeClust
         _metrics.RepairedBeforeCleanScrub = node.Storage.Damage.RepairedBeforeCleanScrub;
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
         _metrics.Alarms =
-            [.. NodeAlarms.Of(node.Metadata, node.Node, node.Storage).Where(alarm => TrashOperation.IsVisible(Request, alarm.Topic))];
+            [.. NodeAlarms.Of(node.Metadata, node.Node, node.Storage).Where(alarm => TrashRequests.IsVisible(Request, alarm.Topic))];
         AddNotices(node);
         AddCertificateNotice(node);
         AddMetadataNotice(node);

@@ -5,9 +5,9 @@ using ActorBroker.Observability.Clients;
 using ActorBroker.Sessions.Authorization;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
-namespace ActorBroker.Sessions.Handlers.ClusterInfo;
+namespace ActorBroker.Sessions.Handlers.Extensions;
 
-/// <summary>The clients that a node has seen, for the tagged field <c>IncludeClients</c> of DescribeCluster.</summary>
+/// <summary>The clients that a node has seen, for DescribeNodeClients.</summary>
 internal static class ClientReport
 {
     private const string NodeClientPrefix = "node-";

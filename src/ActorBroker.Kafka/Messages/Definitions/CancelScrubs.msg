@@ -1,0 +1,7 @@
+request CancelScrubsRequest key=19005 versions=0 flexible=0+
+
+response CancelScrubsResponse key=19005 versions=0 flexible=0+
+  ThrottleTimeMs int32 0+
+  ErrorCode int16 0+
+  ErrorMessage string 0+ null=0+ default=null
+  Scrub ScrubData 0+ null=0+ default=null

@@ -1,0 +1,9 @@
+request OpenTrashEntryRequest key=19008 versions=0 flexible=0+
+  EntryId string 0+
+  Topic string 0+
+
+response OpenTrashEntryResponse key=19008 versions=0 flexible=0+
+  ThrottleTimeMs int32 0+
+  ErrorCode int16 0+
+  ErrorMessage string 0+ null=0+ default=null
+  Trash DescribeClusterResponse.TrashData 0+ null=0+ default=null
