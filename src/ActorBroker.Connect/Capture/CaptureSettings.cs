@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>The settings that all change data capture sources have.</summary>
@@ -10,6 +12,7 @@ internal class CaptureSettings
     {
         (Outbox, OutboxRouter) = (settings.OptionalText("outbox"), new(settings));
         Tables = settings.List("tables", Outbox is null && example is not null ? $"the tables to capture, like {example}" : null);
+        Excluded = settings.List("exclude-tables");
         SnapshotsFirst = settings.Choice("snapshot", snapshotsByDefault ? ["initial", "never"] : ["never", "initial"]) == "initial";
         string[] reactions = SnapshotsFirst ? ["snapshot", "go-on"] : ["go-on", "snapshot"];
         RepeatsSnapshots = settings.Choice("on-schema-change", reactions) == "snapshot";
@@ -41,6 +44,8 @@ internal class CaptureSettings
 
     /// <summary>Names and patterns.</summary>
     public IReadOnlyList<string> Tables { get; }
+
+    public IReadOnlyList<string> Excluded { get; }
 
     public string? Outbox { get; }
 
@@ -93,6 +98,11 @@ internal class CaptureSettings
 
     /// <summary>Columns that are not parsed. Masked ones are among them, so that their values cannot cause dead letters.</summary>
     public IReadOnlyList<string> TextColumns { get; }
+
+    /// <summary>Only <c>*</c> is special. The leading \0 is there because MatchesSimpleExpression ignores escapes in an expression that
+    /// starts with its only wildcard.</summary>
+    public static bool MatchesWildcards(string pattern, string name, bool ignoresCase) => FileSystemName.MatchesSimpleExpression(
+        $"\0{string.Concat(pattern.Select(letter => letter == '*' ? "*" : $"\\{letter}"))}", $"\0{name}", ignoresCase);
 
     public bool IsText(SourceTable table, string column) =>
         TextColumns.Any(name => $".{table}.{column}".EndsWith($".{name}", StringComparison.Ordinal));

@@ -6,6 +6,8 @@ namespace ActorBroker.Connect.Capture;
 /// <summary>The parts of change records that depend on the kind of database.</summary>
 internal abstract class SourceDialect
 {
+    protected static readonly DataType Text = DataType.Of(DataKind.String), Number = DataType.Of(DataKind.Int64);
+
     /// <summary>The type of the envelope's field <c>source</c>. Iceberg tables recognize a change event by its field <c>connector</c> or
     /// <c>lsn</c>.</summary>
     public abstract DataType SourceType { get; }

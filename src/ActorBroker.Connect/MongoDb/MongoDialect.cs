@@ -7,8 +7,6 @@ namespace ActorBroker.Connect.MongoDb;
 /// <remarks>A change's commit position is its cluster time.</remarks>
 internal sealed class MongoDialect : SourceDialect
 {
-    private static readonly DataType Text = DataType.Of(DataKind.String), Number = DataType.Of(DataKind.Int64);
-
     public override DataType SourceType { get; } = DataType.Row(
         "actorbroker.mongodb.Source",
         [

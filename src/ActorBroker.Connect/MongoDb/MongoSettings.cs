@@ -7,14 +7,13 @@ namespace ActorBroker.Connect.MongoDb;
 /// <summary>The settings of a MongoDB source, which docs/connectors/mongodb.md describes.</summary>
 internal sealed partial class MongoSettings : CaptureSettings
 {
-    private readonly IReadOnlyList<string> _excluded;
     private readonly FieldRules _rules;
     private readonly Transforms _transforms;
 
     public MongoSettings(ConnectorSettings settings, string database)
         : base(settings, "orders,users or *")
     {
-        (Database, _excluded, _rules, _transforms) = (database, settings.List("exclude-tables"), new(settings), new(settings));
+        (Database, _rules, _transforms) = (database, new(settings), new(settings));
         KeepsWholeDocuments = RowDocuments.IsExtendedJson(settings);
         if (Outbox is not null)
         {
@@ -41,7 +40,7 @@ internal sealed partial class MongoSettings : CaptureSettings
     /// <summary>Matches at least the selected collections. It lets the server drop the changes of the others.</summary>
     public string Expression => string.Join('|', Tables.Select(ExpressionOf));
 
-    public bool Selects(string collection) => !_excluded.Any(pattern => Matches(pattern, collection))
+    public bool Selects(string collection) => !Excluded.Any(pattern => Matches(pattern, collection))
         && (Internal().IsMatch(collection) ? Named : Tables).Any(pattern => Matches(pattern, collection));
 
     public bool Matches(string pattern, string collection) =>

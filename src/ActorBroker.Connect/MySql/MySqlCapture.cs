@@ -14,8 +14,6 @@ internal sealed record BinlogOrigin(string? Gtid, string File);
 
 internal sealed class MySqlDialect(bool isMariaDb) : SourceDialect
 {
-    private static readonly DataType Text = DataType.Of(DataKind.String), Number = DataType.Of(DataKind.Int64);
-
     public override DataType SourceType { get; } = DataType.Row(
         "actorbroker.mysql.Source",
         [

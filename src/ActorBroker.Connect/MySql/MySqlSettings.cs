@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Capture;
 using MySqlConnector;
@@ -23,7 +22,6 @@ internal sealed partial class MySqlSettings : CaptureSettings
 {
     private static readonly string[] SystemDatabases = ["mysql", "sys", "information_schema", "performance_schema"];
     private readonly string _database;
-    private readonly IReadOnlyList<string> _excluded;
 
     public MySqlSettings(ConnectorContext context)
         : base(context.Settings, "shop.orders,shop.users or shop.*")
@@ -31,12 +29,11 @@ internal sealed partial class MySqlSettings : CaptureSettings
         var settings = context.Settings;
         Address = MySqlDatabase.AddressOf(context, "from");
         _database = new MySqlConnectionStringBuilder(Address).Database;
-        _excluded = settings.List("exclude-tables");
         NullsZeroDates = settings.Choice("zero-dates", "keep", "null") == "null";
         UnreadableChanges = settings.Choice("unreadable-changes", "alarm", "stop", "snapshot");
         AcceptsCascades = settings.Choice("cascades", "alarm", "ignore") == "ignore";
         AcceptsBinlogFilters = settings.Choice("binlog-filters", "stop", "alarm") == "alarm";
-        if (Selectors.Concat(_excluded).FirstOrDefault(text => PatternOf(text).Database.Length == 0) is { } bare)
+        if (Selectors.Concat(Excluded).FirstOrDefault(text => PatternOf(text).Database.Length == 0) is { } bare)
         {
             throw new ConnectorException($"the table {bare} has no database: write DATABASE.{bare}, or add Database=… to the setting from");
         }
@@ -80,12 +77,10 @@ internal sealed partial class MySqlSettings : CaptureSettings
         return !(IsSystem(table) && IsPattern(pattern.Database))
             && IsMatch(pattern.Database, table.Database) && IsMatch(pattern.Table, table.Table);
 
-        // MatchesSimpleExpression ignores escapes in an expression that starts with its only wildcard.
-        bool IsMatch(string expression, string name) => FileSystemName.MatchesSimpleExpression(
-            $"\0{string.Concat(expression.Select(letter => letter == '*' ? "*" : $"\\{letter}"))}", $"\0{name}", IgnoresCase);
+        bool IsMatch(string part, string name) => MatchesWildcards(part, name, IgnoresCase);
     }
 
-    public bool IsExcluded(TableName table) => _excluded.Any(pattern => Matches(pattern, table));
+    public bool IsExcluded(TableName table) => Excluded.Any(pattern => Matches(pattern, table));
 
     /// <summary>Whether a selector without a wildcard selects it.</summary>
     public bool IsNamed(TableName table) => Selectors.Any(selector => !IsPattern(selector) && Matches(selector, table));

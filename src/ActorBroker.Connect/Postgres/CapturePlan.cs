@@ -180,7 +180,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
     }
 
     private bool IsSelected(string name) =>
-        _settings.Tables.Any(each => new TablePattern(each).Matches(name)) && !_settings.Excluded.Any(pattern => pattern.Matches(name));
+        _settings.Tables.Any(each => new TablePattern(each).Matches(name)) && !_settings.ExcludedPatterns.Any(each => each.Matches(name));
 
     private async Task AcceptRequestsAsync(CancellationToken ct)
     {

@@ -7,15 +7,12 @@ namespace ActorBroker.Connect.Postgres;
 /// <param name="hasTextDomains">Whether the encoding <c>json</c> writes domains as text, as 1.0.0 did.</param>
 internal sealed class PostgresDialect(string database, bool hasTextDomains) : SourceDialect
 {
-    private static readonly DataType Text = DataType.Of(DataKind.String), Number = DataType.Of(DataKind.Int64);
-    private static readonly DataType Source = DataType.Row(
+    public override DataType SourceType { get; } = DataType.Row(
         "actorbroker.postgres.Source",
         [
             new("db", Text), new("schema", Text), new("table", Text), new("ts_ms", Number), new("snapshot", DataType.Of(DataKind.Boolean)),
             new("lsn", Number), new("index", Number.OrNull()), new("txId", Number.OrNull()),
         ]);
-
-    public override DataType SourceType => Source;
 
     public override object?[] SourceOf(SourceTable table, in ChangeOrigin origin) =>
     [

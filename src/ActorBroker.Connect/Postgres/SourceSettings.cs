@@ -13,7 +13,6 @@ internal sealed class SourceSettings : CaptureSettings
         var settings = context.Settings;
         Address = Database.AddressOf(context, "from");
         GeneratedName = $"actorbroker_{context.Name.Replace('-', '_')}";
-        Excluded = [.. settings.List("exclude-tables").Select(name => new TablePattern(name))];
         ExistingSlot = NameOf(settings, "slot");
         ExistingPublication = NameOf(settings, "publication");
     }
@@ -31,7 +30,7 @@ internal sealed class SourceSettings : CaptureSettings
 
     public string Publication => ExistingPublication ?? GeneratedName;
 
-    public IReadOnlyList<TablePattern> Excluded { get; }
+    public IReadOnlyList<TablePattern> ExcludedPatterns => field ??= [.. Excluded.Select(name => new TablePattern(name))];
 
     /// <summary>Reads and validates the name of a slot or publication, because Npgsql puts such names into replication commands without
     /// escaping them.</summary>

@@ -18,7 +18,7 @@ internal sealed class TableSelection(Database database, SourceSettings settings)
             var all = await database.QueryAsync(
                 $"{TablesSql} AND NOT relispartition AND nspname !~ '^(pg_|information_schema$)' ORDER BY 2, 3", ct);
             return [.. all
-                .Where(row => pattern.Matches(row[1]!, row[2]!) && !settings.Excluded.Any(excluded => excluded.Matches(row[1]!, row[2]!)))
+                .Where(row => pattern.Matches(row[1]!, row[2]!) && !settings.ExcludedPatterns.Any(each => each.Matches(row[1]!, row[2]!)))
                 .Select(row => TableOf(row) with { IsMatched = true })];
         }
 

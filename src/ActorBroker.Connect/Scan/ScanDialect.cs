@@ -6,8 +6,6 @@ namespace ActorBroker.Connect.Scan;
 /// <summary>The envelope's <c>source</c>. Its time is when the row was read, because the time of the change is unknown.</summary>
 internal sealed class ScanDialect : SourceDialect
 {
-    private static readonly DataType Text = DataType.Of(DataKind.String), Number = DataType.Of(DataKind.Int64);
-
     public override DataType SourceType { get; } = DataType.Row(
         "actorbroker.scan.Source",
         [new("connector", Text), new("table", Text), new("ts_ms", Number), new("snapshot", DataType.Of(DataKind.Boolean))]);

@@ -17,7 +17,7 @@ internal sealed class ScanSettings : CaptureSettings
         : base(settings, settings.Section("query").Count == 0 ? "orders,items or 'sales.*'" : null)
     {
         _transforms = new(settings);
-        (Excluded, Queries) = (settings.List("exclude-tables"), settings.Section("query"));
+        Queries = settings.Section("query");
         (DefaultKey, Keys) = (settings.List("key"), settings.Section("key"));
         (DefaultCursor, Cursors) = (settings.OptionalText("cursor"), settings.Section("cursor"));
         RangeColumns = settings.Section("range-column");
@@ -31,8 +31,6 @@ internal sealed class ScanSettings : CaptureSettings
     }
 
     public FieldRules Rules => _transforms.Rules;
-
-    public IReadOnlyList<string> Excluded { get; }
 
     /// <summary>By the name that their topics get.</summary>
     public IReadOnlyDictionary<string, string> Queries { get; }

@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Capture;
 
@@ -68,10 +67,7 @@ internal sealed partial class TableSelection
     [GeneratedRegex("""^(?:(?<part>"(?:[^"]|"")+"|`[^`]+`|\[[^\]]+\]|[^."`\[]+)(?:\.(?!\z)|\z)){1,3}\z""")]
     private static partial Regex Name();
 
-    /// <summary>Only <c>*</c> is special, and case is ignored. The leading \0 is there because MatchesSimpleExpression ignores escapes in
-    /// an expression that starts with its only wildcard.</summary>
-    private static bool MatchesPart(string pattern, string name) => FileSystemName.MatchesSimpleExpression(
-        $"\0{string.Concat(pattern.Select(letter => letter == '*' ? "*" : $"\\{letter}"))}", $"\0{name}");
+    private static bool MatchesPart(string pattern, string name) => CaptureSettings.MatchesWildcards(pattern, name, ignoresCase: true);
 
     private static (string Name, bool IsQuoted)[] PartsOf(string text) => Name().Match(text) is { Success: true } name
         ? [.. name.Groups["part"].Captures.Select(part => Unquote(part.Value))]
