@@ -29,7 +29,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public LostPartitions Partitions => field ??= new(this);
 
-    public SnapshotWaits Waits => field ??= new(Progress);
+    public SnapshotWaits Waits => field ??= new(Progress, Clock);
 
     public TimeProvider Clock => Context.Clock;
 

@@ -16,10 +16,9 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
     private const int IllegalCollations = 1267;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200), PausedRetryPause = TimeSpan.FromSeconds(2);
     private readonly BinlogProgress _progress = capture.Progress;
-    private readonly Dictionary<TableName, TableState> _states = [];
+    private readonly SnapshotTurns<TableName, TableState> _turns = new(TableName.Of, () => new(new(capture.Settings.ChunkRows)));
     private readonly SnapshotView _chunkView = new(capture);
     private Attempt? _attempt;
-    private int _turn;
 
     /// <summary>When a table can have its turn; null if none awaits a snapshot.</summary>
     private long? _turnAt = 0;
@@ -58,14 +57,14 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
     {
         if (_attempt is not null || !IsDue) return [];
         var awaiting = plan.AwaitingSnapshot.ToDictionary(TableName.Of);
-        foreach (var name in _states.Keys.Except(awaiting.Keys).ToList()) _states.Remove(name);
-        capture.Locks.Retain(name => awaiting.ContainsKey(name) || plan.IsBusy(name));
+        _turns.Retain(awaiting.Values);
+        capture.Waits.Retain(table => TableName.AllOf(table).Any(name => awaiting.ContainsKey(name) || plan.IsBusy(name)));
         var now = capture.Clock.GetTimestamp();
         var unread = awaiting.Values.Where(table => capture.Reading?.Includes(table) != true).ToList();
-        var ready = unread.FindAll(table => StateOf(table).RetryAt <= now);
-        _turnAt = unread.Min(table => (long?)StateOf(table).RetryAt);
+        var ready = unread.FindAll(table => _turns[table].RetryAt <= now);
+        _turnAt = unread.Min(table => (long?)_turns[table].RetryAt);
         if (ready is []) return [];
-        _attempt = await TryReadAsync(ready[_turn = (_turn + 1) % ready.Count], unread, ct);
+        _attempt = await TryReadAsync(_turns.Next(ready), unread, ct);
         capture.Window = _attempt?.Window;
 
         // Tables that cannot be read must leave the stream half of the time.
@@ -80,13 +79,10 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
         await _chunkView.DisposeAsync();
     }
 
-    private TableState StateOf(SourceTable table) =>
-        _states.GetValueOrDefault(TableName.Of(table)) ?? (_states[TableName.Of(table)] = new(new(capture.Settings.ChunkRows)));
-
     private async Task<Attempt?> TryReadAsync(SourceTable table, List<SourceTable> awaiting, CancellationToken ct)
     {
         // A truncate event also removes the rows of the tables that share its topic, and one without a key always begins with that.
-        var (state, sharing) = (StateOf(table), capture.Records.TablesSharingTopic(table).Select(TableName.Of).ToHashSet());
+        var (state, sharing) = (_turns[table], capture.Records.TablesSharingTopic(table).Select(TableName.Of).ToHashSet());
         var group = awaiting.FindAll(other => other == table || sharing.Contains(TableName.Of(other)));
         if (group.TrueForAll(each => each.HasKey)) group = [table];
         var needsView = group.Count > 1 || table.IsOutbox || state.NeedsView;
@@ -101,7 +97,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
 
     private async Task<Attempt?> TryOpenViewAsync(SourceTable table, List<SourceTable> group, CancellationToken ct)
     {
-        var paused = group.Where(each => !each.HasKey && StateOf(each).Spoiled >= SpoiledMax).Select(TableName.Of).ToList();
+        var paused = group.Where(each => !each.HasKey && _turns[each].Spoiled >= SpoiledMax).Select(TableName.Of).ToList();
         var view = new SnapshotView(capture);
         Attempt? attempt = null;
         try
@@ -109,7 +105,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
             if (await view.TryOpenAsync(group.ConvertAll(TableName.Of), paused, ct))
             {
                 view.Watch();
-                StateOf(table).NeedsView = group.Count > 1 || !view.Tables[0].IsResumable;
+                _turns[table].NeedsView = group.Count > 1 || !view.Tables[0].IsResumable;
                 return attempt = new(view.Tables, targets.WindowOf(view, paused)) { View = view };
             }
         }
@@ -125,7 +121,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
     private async Task<Attempt?> TryReadChunkAsync(SourceTable table, CancellationToken ct)
     {
         if (!await _chunkView.TryOpenAsync([TableName.Of(table)], [], ct)) return await WaitAsync(table, null, RetryPause, ct);
-        var (found, state) = (_chunkView.Tables[0], StateOf(table));
+        var (found, state) = (_chunkView.Tables[0], _turns[table]);
         state.NeedsView = !found.IsResumable;
         try
         {
@@ -161,7 +157,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
     /// <param name="what">Null for a lock. The table may also have been dropped, which the next check finds.</param>
     private async Task<Attempt?> WaitAsync(SourceTable table, string? what, TimeSpan pause, CancellationToken ct)
     {
-        StateOf(table).RetryAt = capture.Clock.GetTimestamp() + (long)(pause.TotalSeconds * capture.Clock.TimestampFrequency);
+        _turns[table].RetryAt = capture.Clock.GetTimestamp() + (long)(pause.TotalSeconds * capture.Clock.TimestampFrequency);
         await capture.Locks.WaitAsync(TableName.Of(table), what, ct);
         return null;
     }
@@ -172,9 +168,9 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
         var tables = attempt.Tables.FindAll(table => awaiting.ContainsKey(table.Name) && attempt.View?.HasGivenWay != true);
         foreach (var table in tables)
         {
-            var state = StateOf(awaiting[table.Name]);
+            var state = _turns[awaiting[table.Name]];
             state.Spoiled = window.IsSpoiled(table.Name) ? state.Spoiled + 1 : 0;
-            if (state.Spoiled == 0) capture.Locks.EndWait(table.Name);
+            if (state.Spoiled == 0) capture.Waits.End($"{table.Name}");
         }
 
         // The tables of a view begin together or not at all, because of their truncate events.
@@ -214,7 +210,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
             await capture.Locks.WaitAsync(TableName.Of(table), "its last row, and so do the changes of all tables", ct);
         }
 
-        if (reading.Current != table) capture.Locks.EndWait(TableName.Of(table));
+        if (reading.Current != table) capture.Waits.End($"{table}");
         if (reading.Current is not null) return;
         capture.Reading = null;
         await reading.DisposeAsync();

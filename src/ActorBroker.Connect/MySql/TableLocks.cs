@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Connect.Capture;
 using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
@@ -10,11 +9,7 @@ namespace ActorBroker.Connect.MySql;
 internal sealed class TableLocks(MySqlCapture capture)
 {
     private const string Waiters = "SELECT INFO FROM information_schema.PROCESSLIST WHERE STATE LIKE '%metadata lock' AND TIME >= 1";
-
-    /// <summary>Shorter waits are normal during a migration.</summary>
-    private static readonly TimeSpan ReportedWait = TimeSpan.FromSeconds(1);
     private static readonly string[] LockingVerbs = ["ALTER", "RENAME", "DROP", "CREATE", "TRUNCATE", "OPTIMIZE", "LOCK"];
-    private readonly Dictionary<TableName, long> _waitsSince = [];
 
     /// <summary>Locks a table until the transaction ends. It fails at once in a session that <see cref="MySqlDatabase.GivesWay"/>. The hint
     /// is for MySQL, whose shortest lock timeout is a second.</summary>
@@ -47,23 +42,8 @@ internal sealed class TableLocks(MySqlCapture capture)
     /// <param name="what">Null for a lock.</param>
     public async Task WaitAsync(TableName table, string? what, CancellationToken ct)
     {
-        _waitsSince.TryAdd(table, capture.Clock.GetTimestamp());
-        if (capture.Clock.GetElapsedTime(_waitsSince[table]) < ReportedWait) return;
-        capture.Waits.Set(Named(table), what ?? await BlockerAsync(capture.Database, table, ct));
+        if (capture.Waits.Wait($"{table}")) capture.Waits.Report($"{table}", what ?? await BlockerAsync(capture.Database, table, ct));
     }
-
-    /// <summary>Ends the waits of all tables but some.</summary>
-    public void Retain(Func<TableName, bool> mayWait)
-    {
-        foreach (var table in _waitsSince.Keys.Where(table => !mayWait(table)).ToList()) EndWait(table);
-    }
-
-    public void EndWait(TableName table)
-    {
-        if (_waitsSince.Remove(table)) capture.Waits.Set(Named(table), null);
-    }
-
-    private static SourceTable Named(TableName table) => new(0, table.Database, table.Table);
 
     private static string TagStart(string connector) => $"/* actorbroker {Hex(connector)} ";
 

@@ -9,14 +9,11 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
 {
     /// <summary>Each turn costs a query, and the stream waits for it.</summary>
     private const int TurnsAtOnceMax = 8;
-
-    /// <summary>Shorter waits are normal under load.</summary>
-    private static readonly TimeSpan ReportedWait = TimeSpan.FromSeconds(1);
     private readonly Database _database = capture.Database;
-    private readonly Dictionary<uint, TableState> _states = [];
+    private readonly SnapshotTurns<uint, TableState> _turns =
+        new(table => table.Id, () => new(new(capture.Database, capture.Settings, capture.Clock)));
     private PendingChunk? _chunk;
     private KeylessSnapshot? _keyless;
-    private int _turn;
 
     /// <summary>Whether rows are on their way, so that the stream should not pause for long.</summary>
     public bool IsReading => _chunk is not null || _keyless is not null;
@@ -26,7 +23,7 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     public bool IsDue(ulong reached) => _chunk?.IsDue(reached) == true;
 
     /// <summary>Call it for every change of the stream, even one that cannot be published.</summary>
-    public void NoteWriter(SourceTable table, uint transaction) => _states.GetValueOrDefault(table.Id)?.Writers?.Add(transaction);
+    public void NoteWriter(SourceTable table, uint transaction) => _turns.Find(table)?.Writers?.Add(transaction);
 
     public void Apply(in Change change, string shape) => _chunk?.Apply(change, shape);
 
@@ -54,12 +51,7 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     public bool TryTake(in Change change) => _keyless?.TryTake(change) == true;
 
     /// <summary>Call it when the plan has changed, after which the publication may have left changes out.</summary>
-    public void OnRescheduled()
-    {
-        var kept = plan.AwaitingSnapshot.Where(table => !plan.Publisher.IsPending(table)).Select(table => table.Id).ToHashSet();
-        foreach (var id in _states.Keys.Except(kept).ToList()) _states.Remove(id);
-        capture.Waits.Clear();
-    }
+    public void OnRescheduled() => Retain([.. plan.AwaitingSnapshot.Where(table => !plan.Publisher.IsPending(table))]);
 
     /// <summary>Adds the rows that are ready to the batch.</summary>
     public async Task EmitAsync(ulong reached, bool isInTransaction, CancellationToken ct)
@@ -80,12 +72,12 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     {
         if (_chunk is not null) return;
         var awaiting = plan.AwaitingSnapshot.ToList();
-        foreach (var id in _states.Keys.Except(awaiting.Select(table => table.Id)).ToList()) _states.Remove(id);
+        Retain(awaiting);
         awaiting.RemoveAll(plan.Publisher.IsPending);
         if (_keyless is { } busy) awaiting.RemoveAll(table => !table.HasKey || table.Id == busy.Table.Id);
         for (var turns = Math.Min(awaiting.Count, TurnsAtOnceMax); turns > 0; turns--)
         {
-            var table = awaiting[_turn = (_turn + 1) % awaiting.Count];
+            var table = _turns.Next(awaiting);
             if (!await MayReadAsync(table, ct)) continue;
             if (table.HasKey) await ReadChunkAsync(table, ct);
             else await (_keyless = new(capture, table)).BeginAsync(ct);
@@ -94,6 +86,12 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     }
 
     public async ValueTask DisposeAsync() => await EndKeylessAsync();
+
+    private void Retain(List<SourceTable> awaiting)
+    {
+        _turns.Retain(awaiting);
+        capture.Waits.Retain(name => awaiting.Exists(table => table.ToString() == name));
+    }
 
     private async Task EndKeylessAsync()
     {
@@ -107,15 +105,15 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     /// have written before the table was published, so the snapshot waits for every transaction that is writing to the table.</summary>
     private async Task<bool> MayReadAsync(SourceTable table, CancellationToken ct)
     {
-        if (!_states.TryGetValue(table.Id, out var state)) _states[table.Id] = state = new(new(_database, capture.Settings, capture.Clock));
+        var state = _turns[table];
         var locks = await Blockers.OfTableAsync(_database, table, ct);
         var writers = locks.FindAll(each => each.Transaction is { } id && state.Writers?.Contains(id) != false);
         state.Writers = [.. writers.Select(each => each.Transaction!.Value)];
         var wait = locks.Find(each => each.IsExclusive) is { } exclusive ? $"a lock of {exclusive.Process}"
             : writers is [var writer, ..] ? $"the open transaction of {writer.Process}, which has written to the table"
             : null;
-        state.WaitsSince = wait is null ? null : state.WaitsSince ?? capture.Clock.GetTimestamp();
-        capture.Waits.Set(table, state.WaitsSince is { } since && capture.Clock.GetElapsedTime(since) >= ReportedWait ? wait : null);
+        if (wait is null) capture.Waits.End($"{table}");
+        else if (capture.Waits.Wait($"{table}")) capture.Waits.Report($"{table}", wait);
         return wait is null;
     }
 
@@ -134,7 +132,7 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
             var table = await known.DescribeAsync(_database, settings.Publication, new(_database, settings), ct);
             if (!table.HasKey) return null;
             var layout = await LayoutReader.ReadAsync(_database, table, settings, capture.Clock, ct);
-            return await _states[known.Id].Reader.ReadAfterAsync(table, layout, LayoutChanges.ResumeKeyOf(at, table, layout), ct);
+            return await _turns[known].Reader.ReadAfterAsync(table, layout, LayoutChanges.ResumeKeyOf(at, table, layout), ct);
         }
     }
 
@@ -144,7 +142,5 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
 
         /// <summary>Transactions that may have been streamed but are not visible yet. Null until the table is first checked.</summary>
         public HashSet<uint>? Writers { get; set; }
-
-        public long? WaitsSince { get; set; }
     }
 }
