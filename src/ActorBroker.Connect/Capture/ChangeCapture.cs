@@ -25,6 +25,8 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public FilterColumns FilterColumns => field ??= new(Context.Settings, Progress);
 
+    public ColumnGuards Guards => field ??= new(this);
+
     public TableAdmission Admission => field ??= new(this);
 
     public LostPartitions Partitions => field ??= new(this);
@@ -38,14 +40,6 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     protected virtual bool HasTableIds => true;
 
     protected virtual bool HasPartitions => false;
-
-    /// <summary>Call it before rows with these columns are published.</summary>
-    /// <exception cref="TableProblemException">They would reveal a hidden column, or rows that the filter has dropped.</exception>
-    public void CheckColumns(SourceTable table)
-    {
-        FilterColumns.Check(table);
-        HiddenColumns.Check(table);
-    }
 
     /// <summary>Change path 3/10, where all database sources join: follows the table's definition. Next:
     /// <see cref="ChangeRecords.Add"/>.</summary>

@@ -81,8 +81,7 @@ internal sealed class ColumnHistory(
     }
 
     /// <summary>Flattening replaces a nested column with its members.</summary>
-    private bool IsField(SourceColumn column) =>
-        rules.IsPicked(column.Field) && !(rules.Flattens && column.Type.Data.Kind is DataKind.Row or DataKind.Json);
+    private bool IsField(SourceColumn column) => rules.IsPicked(column.Field) && !rules.IsFlattened(column);
 
     private string KeyOf(SourceTable table) => string.Join(' ', table.Columns.Where(column => column.IsKey).Select(column =>
     {

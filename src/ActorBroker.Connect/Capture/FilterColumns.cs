@@ -9,14 +9,12 @@ namespace ActorBroker.Connect.Capture;
 /// rename or a misspelled name would publish all of them.</summary>
 internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress progress)
 {
-    public static readonly StateEntry<string?> Alarm = new("unmatched filter", StateFormat.Text);
     private static readonly StateFamily<Published?> Filtered = new("filtered ", StateJson.Of<Published>());
 
     private readonly IEnumerable<string> _fields = new Transforms(settings).FilterFieldsOfRows;
     private readonly uint _filter = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(settings.OptionalText(RecordFilter.Setting) ?? ""));
 
-    /// <summary>Applies a changed filter, and raises or ends the alarm about the fields that no table has.</summary>
-    /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
+    /// <summary>Applies a changed filter.</summary>
     public void Begin(IReadOnlyList<SourceTable> tables)
     {
         if (!_fields.Any()) progress.Retain(Filtered, []);
@@ -24,13 +22,14 @@ internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress p
         {
             Store(table, [.. ReadIn(table).Intersect(progress[table].ColumnNames())]);
         }
+    }
 
+    /// <summary>The fields that no table has as a column.</summary>
+    public List<string> UnmatchedIn(IReadOnlyList<SourceTable> tables)
+    {
         // The fields of an outbox are those of its payloads, and a table without columns could not be read.
-        var areColumnsKnown = tables is not [] && tables.All(table => table is { IsOutbox: false, Columns: not [] });
-        var unmatched = _fields.Where(path => !tables.Any(table => table.Columns.Any(column => RecordFields.IsIn(path, column.Field))));
-        progress[Alarm] = !areColumnsKnown || !unmatched.Any() ? null
-            : $"the setting filter names {string.Join(", ", unmatched)}, which no captured table has as a column, so that drops no row: "
-                + "correct or remove it, and run `connect snapshot` for each table that has published unwanted rows";
+        if (tables is [] || tables.Any(table => table.IsOutbox || table.Columns is [])) return [];
+        return [.. _fields.Where(path => !tables.Any(table => table.Columns.Any(column => RecordFields.IsIn(path, column.Field))))];
     }
 
     /// <summary>Call it before rows with these columns are published.</summary>

@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
 using ActorBroker.Connect.Running;
-using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 
@@ -19,7 +18,6 @@ internal sealed class HiddenColumns(
     private List<KnownTable> Lost => [.. known.All.Where(known.IsLost).OrderBy(each => each.Name, StringComparer.Ordinal)];
 
     /// <summary>Applies changed settings to the known tables, and adds those that are new or were captured without such rules.</summary>
-    /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
     public void Begin(IReadOnlyList<SourceTable> tables, Func<SourceTable, PublishedColumns?> historyOf)
     {
         _selected = tables;
@@ -44,6 +42,7 @@ internal sealed class HiddenColumns(
 
     public string? ProblemWith(SourceTable table)
     {
+        if (!IsActive) return null;
         if (masks.ProblemWith(table) is { } inexact) return inexact;
         if (known.Identify(table) is { } before) return Compare(before, table);
         List<string> lost =
@@ -83,7 +82,7 @@ internal sealed class HiddenColumns(
         var isSame = table.Id != 0 && before.Table == table.Id
             && before.Columns.Select(old => (old.Number, old.Name)).SequenceEqual(table.Columns.Select(now => (now.Number, now.Name)));
         if (!isSame) return;
-        KnownColumn[] columns = [.. before.Columns.Zip(table.Columns, (old, now) => old with { IsExcluded = IsExcluded(table, now) })];
+        var columns = before.Columns.Zip(table.Columns, (old, now) => old with { IsExcluded = rules.IsExcluded(table, now) }).ToArray();
         if (before.IsPlain == columns.Any(Hides) || !columns.SequenceEqual(before.Columns)) Store(table, table.Id, columns);
     }
 
@@ -147,27 +146,19 @@ internal sealed class HiddenColumns(
 
     private bool Reveals(KnownColumn old, SourceTable table, SourceColumn now) => !IsHidden(table, now)
         && (IsMasked(old.Name) || (old.IsExcluded && !rules.IsPicked(old.Name))
-            || (IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
+            || (rules.IsFlattened(now) && MaskedMembersOf(old.Name).Except(MaskedMembersOf(now.Name)).Any()));
 
-    private bool IsHidden(SourceTable table, SourceColumn column) => IsMasked(column.Name) || IsExcluded(table, column);
+    private bool IsHidden(SourceTable table, SourceColumn column) => IsMasked(column.Name) || rules.IsExcluded(table, column);
 
     private bool Hides(KnownColumn column) => column.IsExcluded || IsMasked(column.Name) || MaskedMembersOf(column.Name).Any();
 
     private bool IsMasked(string name) => rules.Masked.Contains(name);
 
-    /// <summary>In an outbox, <c>pick</c> names fields of the payload.</summary>
-    private bool IsExcluded(SourceTable table, SourceColumn column) =>
-        !table.IsOutbox && !rules.IsPicked(column.Field) && !(IsFlattened(column) && MembersOf(column.Name, rules.Picked).Any());
-
-    private bool IsFlattened(SourceColumn column) => rules.Flattens && column.Type.Data.Kind is DataKind.Row or DataKind.Json;
-
-    private IEnumerable<string> MaskedMembersOf(string column) => MembersOf(column, rules.Masked);
-
-    private IEnumerable<string> MembersOf(string column, IEnumerable<string> fields) => fields
-        .Where(name => rules.Flattens && name.StartsWith($"{column}_", StringComparison.Ordinal)).Select(name => name[column.Length..]);
+    private IEnumerable<string> MaskedMembersOf(string column) =>
+        rules.Masked.Where(name => rules.CanBeMember(name, column)).Select(name => name[column.Length..]);
 
     private KnownColumn[] ColumnsOf(SourceTable table, bool isInPlace) =>
-        Array.ConvertAll(table.Columns, now => new KnownColumn(now.Name, now.Number, now.Name, IsExcluded(table, now), isInPlace));
+        Array.ConvertAll(table.Columns, now => new KnownColumn(now.Name, now.Number, now.Name, rules.IsExcluded(table, now), isInPlace));
 
     private void Store(SourceTable table, uint id, KnownColumn[] columns) => known.Store(table, id, columns, isPlain: !columns.Any(Hides));
 }

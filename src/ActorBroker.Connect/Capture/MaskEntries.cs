@@ -1,5 +1,4 @@
 using ActorBroker.Connect.Running;
-using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 
@@ -7,13 +6,9 @@ namespace ActorBroker.Connect.Capture;
 /// <param name="ignoresCase">Whether the database takes column names that differ in case for the same.</param>
 internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, SourceProgress progress, bool ignoresCase)
 {
-    private static readonly StateEntry<string?> Alarm = new("unmatched masks", StateFormat.Text);
-
-    public static IEnumerable<string?> AlarmsIn(StateView state) =>
-        [state[Alarm], MaskUsage.AlarmOf([.. MaskUsage.MissedIn(state)], "no published record has had as a field")];
-
-    /// <summary>Raises or ends the alarm about the entries that match no column of the selected tables.</summary>
-    public void Match(IReadOnlyList<SourceTable> tables)
+    /// <summary>Records which entries the selected tables match, and which only their records can.</summary>
+    /// <returns>The others.</returns>
+    public List<string> Match(IReadOnlyList<SourceTable> tables)
     {
         progress.Retain(MaskUsage.Matches, rules.Masked);
         progress.Retain(MaskUsage.Awaited, rules.Masked);
@@ -22,7 +17,7 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
         foreach (var entry in rules.Masked)
         {
             var matched = MaskUsage.Matches[entry];
-            List<string> holders = [.. from table in tables where table.Columns.Any(column => IsMember(entry, column)) select $"{table}"];
+            List<string> holders = [.. from table in tables where HasMember(table, entry) select $"{table}"];
 
             if (holders is not [] && progress[matched] == MaskMatch.Presumed) progress.Remove(matched);
             if (tables.Any(table => table.IndexOf(entry) >= 0)) progress[matched] = MaskMatch.Found;
@@ -34,26 +29,19 @@ internal sealed class MaskEntries(FieldRules rules, CaptureSettings settings, So
         }
 
         // An empty collection has only its key.
-        progress[Alarm] = tables.All(each => each.Columns.Length <= 1) ? null
-            : MaskUsage.AlarmOf(unmatched, "no captured table has as a column");
+        return tables.All(each => each.Columns.Length <= 1) ? [] : unmatched;
     }
 
     /// <returns>Null unless an entry evidently means a column whose values would be published.</returns>
     public string? ProblemWith(SourceTable table) => (
         from entry in rules.Masked
-        where !Names(entry, table)
+        where table.IndexOf(entry) < 0 && !HasMember(table, entry)
         from column in table.Columns
-        where Means(entry, table, column) && !rules.Masked.Contains(column.Name) && IsPublished(table, column)
+        where Means(entry, table, column) && !rules.Masked.Contains(column.Name) && !rules.IsExcluded(table, column)
         select $"the setting mask names {entry}, which does not hide the column {column.Name} of {table}, because it takes exact column "
             + $"names, for all tables and before any rename: add {column.Name} to the setting mask").FirstOrDefault();
 
-    private bool Names(string entry, SourceTable table) => table.Columns.Any(column => column.Name == entry || IsMember(entry, column));
-
-    private bool IsMember(string name, SourceColumn column) => rules.Flattens
-        && column.Type.Data.Kind is DataKind.Row or DataKind.Json && name.StartsWith($"{column.Name}_", StringComparison.Ordinal);
-
-    private bool IsPublished(SourceTable table, SourceColumn column) =>
-        table.IsOutbox || rules.IsPicked(column.Field) || rules.Picked.Any(name => IsMember(name, column));
+    private bool HasMember(SourceTable table, string entry) => table.Columns.Any(column => rules.IsMember(entry, column));
 
     private bool Means(string entry, SourceTable table, SourceColumn column)
     {

@@ -20,7 +20,7 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     /// losses.</summary>
     public static string? Read(StateView state)
     {
-        string?[] alarms = [state[Skipped], .. MaskEntries.AlarmsIn(state), state[FilterColumns.Alarm]];
+        string?[] alarms = [state[Skipped], .. ColumnGuards.AlarmsIn(state)];
         return string.Join("; ", alarms.OfType<string>()) is [_, ..] text ? text : null;
     }
 

@@ -45,10 +45,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
         var owners = _progress.KeysOf(SnapshotPosition.All).Where(HasTopic)
             .Union(candidates.Select(each => $"{each.Table}").Where(IsInherited)).ToHashSet();
         foreach (var owner in owners) claims.Claim(owner);
-        SourceTable[] tables = [.. candidates.Select(each => each.Table)];
-        capture.Masks.Match(tables);
-        capture.FilterColumns.Begin(tables);
-        capture.HiddenColumns.Begin(tables, capture.History.Of);
+        capture.Guards.Begin([.. candidates.Select(each => each.Table)]);
         List<TableCandidate> examined = [];
         foreach (var candidate in candidates)
         {
@@ -69,7 +66,7 @@ internal sealed class TableAdmission(ChangeCapture capture)
     {
         if (FailureOf(table) is { } failure) return failure.Text;
         if (IsCaptured(table)) return capture.Masks.ProblemWith(table);
-        if ((capture.HiddenColumns.ProblemWith(table) ?? capture.FilterColumns.ProblemWith(table)) is { } problem) return problem;
+        if (capture.Guards.ProblemWith(table) is { } problem) return problem;
         return StoredProblemOf(table) is { Cause: TableProblem.Schema, Names: [var topic] }
             ? (await capture.Records.RefusalAsync(table, topic, ct))?.Text
             : null;

@@ -173,7 +173,7 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         }
     }
 
-    private void MatchMasks() => capture.Masks.Match(settings.Masked is [] ? [] :
+    private void MatchMasks() => capture.Guards.MatchMasks(settings.Masked is [] ? [] :
     [
         .. from name in _progress.KeysOf(CollectionLayout.All.Within($"{settings.Database}."))
         where settings.Selects(name)

@@ -48,7 +48,7 @@ internal sealed class TableStamps(MySqlCapture capture)
         && before.EndsWith($"{KnownTables.ColumnsMark}{columns}", StringComparison.Ordinal)
         && decimal.Parse(time, CultureInfo.InvariantCulture) >= beganAt);
 
-    /// <inheritdoc cref="ChangeCapture.CheckColumns"/>
+    /// <inheritdoc cref="ColumnGuards.Check"/>
     public async Task CheckAsync(List<SourceTable> tables, CancellationToken ct)
     {
         tables.ForEach(capture.FilterColumns.Check);

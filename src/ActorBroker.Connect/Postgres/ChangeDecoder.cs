@@ -173,7 +173,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         }
 
         described = await RelationTable.ReadAsync(capture, known, relation, Transaction, ct);
-        capture.CheckColumns(described.Table);
+        capture.Guards.Check(described.Table);
         return _relations[id] = described;
     }
 

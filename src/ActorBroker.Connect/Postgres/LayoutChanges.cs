@@ -67,7 +67,7 @@ internal sealed class LayoutChanges(CaptureContext capture)
     {
         layout = await capture.WithTopicAsync(table, layout, ct);
         await Partitions.RecordLossesAsync(table, layout, ct);
-        capture.CheckColumns(table);
+        capture.Guards.Check(table);
         var at = _progress[table];
         var before = at.Layout ?? layout;
 

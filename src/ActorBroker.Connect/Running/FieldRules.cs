@@ -21,6 +21,9 @@ internal sealed class FieldRules(ConnectorSettings settings)
 
     public bool IsPicked(string name) => Picked.Count == 0 || Picked.Contains(name);
 
+    /// <summary>Whether flattening can give a member of the field this name.</summary>
+    public bool CanBeMember(string name, string field) => Flattens && name.StartsWith($"{field}_", StringComparison.Ordinal);
+
     /// <summary>Tests whether a field that a record has is masked, and remembers that for <see cref="HasMatched"/>.</summary>
     public bool Match(string name) => IndexOfMask(name) is >= 0 and var at && (_matched[at] = true);
 

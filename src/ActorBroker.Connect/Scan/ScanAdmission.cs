@@ -51,11 +51,11 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
         if (!_isChanged) return;
         FollowHiddenColumns();
         var examined = (await capture.Admission.ExamineAsync(_candidates.Values, ct))
-            .ConvertAll(each => each with { Problem = each.Problem ?? RevealedBy(each.Table) });
+            .ConvertAll(each => each with { Problem = each.Problem ?? capture.Guards.ProblemWith(each.Table) });
         var tables = capture.Records.Tables = capture.Admission.Decide(examined, [.. _unmatched, .. _problems.Values], _hasPosition);
         foreach (var table in tables)
         {
-            capture.CheckColumns(table);
+            capture.Guards.Check(table);
             if (capture.Progress[table].Id == 0) capture.Progress[table] = new(Id: table.Id) { IsStale = capture.Settings.TruncatesFirst };
             capture.Alarms.RaiseIfInherited(table);
         }
@@ -83,7 +83,4 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
 
     /// <summary>A database's error may quote a query, with the secrets that were put into it.</summary>
     private string? Printable(string? problem) => problem is null ? null : capture.Context.Settings.WithoutSecrets(problem);
-
-    private string? RevealedBy(SourceTable table) =>
-        capture.FilterColumns.ProblemWith(table) ?? (capture.HiddenColumns.IsActive ? capture.HiddenColumns.ProblemWith(table) : null);
 }

@@ -81,7 +81,7 @@ internal sealed class ScanRun : IAsyncDisposable
         ChangeCapture.ThrowIfEncodingChanged(_context.Capture.Context.Name, Settings, _progress, !isFirstStart);
         await _context.Connection.OpenAsync(ct);
         await SelectAsync(ct);
-        UnusedSettings.Refuse(Settings, _scanners.ToDictionary(each => each.Key, each => each.Value.Table), _progress);
+        UnusedSettings.Refuse(Settings, _scanners.ToDictionary(each => each.Key, each => each.Value.Table), _context.Capture);
         await _context.Admission.DecideAsync(ct);
         ScheduleSnapshots(isFirstStart);
 

@@ -71,8 +71,7 @@ internal sealed class ScanSettings : CaptureSettings
         ?? section.FirstOrDefault(each => each.Key.Equals(table, StringComparison.OrdinalIgnoreCase)).Value;
 
     /// <summary>Whether <c>pick</c> keeps a column, or some of its members.</summary>
-    public bool IsPublished(string column) => Rules.IsPicked(column)
-        || (Rules.Flattens && Rules.Picked.Any(name => name.StartsWith($"{column}_", StringComparison.Ordinal)));
+    public bool IsPublished(string column) => Rules.IsPicked(column) || Rules.Picked.Any(name => Rules.CanBeMember(name, column));
 
     /// <inheritdoc cref="Transforms.SelectsBy"/>
     public bool SelectsBy(string topic, string column) => _transforms.SelectsBy(topic, column);

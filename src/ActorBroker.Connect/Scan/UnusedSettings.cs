@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -12,20 +11,21 @@ internal static class UnusedSettings
     private static readonly StateEntry<string[]> Checked = new("checked settings", StateFormat.ListOf(' '));
 
     /// <param name="tables">By name; null for one that cannot be read, which has a problem of its own.</param>
-    public static void Refuse(ScanSettings settings, Dictionary<string, ScannedTable?> tables, SourceProgress progress)
+    public static void Refuse(ScanSettings settings, Dictionary<string, ScannedTable?> tables, ChangeCapture capture)
     {
-        var checks = Check(settings, tables)
+        var checks = Check(settings, tables, capture.FilterColumns)
             .Select(each => (Id: Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes(each.Setting))), each.Problem)).ToList();
-        var known = progress[Checked];
+        var known = capture.Progress[Checked];
         if (checks.Find(each => each.Problem is not null && !known.Contains(each.Id)).Problem is { } problem)
         {
             throw new ConnectorException(problem);
         }
 
-        progress[Checked] = [.. checks.Select(each => each.Id)];
+        capture.Progress[Checked] = [.. checks.Select(each => each.Id)];
     }
 
-    private static IEnumerable<(string Setting, string? Problem)> Check(ScanSettings settings, Dictionary<string, ScannedTable?> tables)
+    private static IEnumerable<(string Setting, string? Problem)> Check(
+        ScanSettings settings, Dictionary<string, ScannedTable?> tables, FilterColumns filter)
     {
         (string Name, IReadOnlyDictionary<string, string> Entries, Func<ScannedTable, bool> IsUsed)[] sections =
         [
@@ -42,14 +42,15 @@ internal static class UnusedSettings
             yield return ($"{section.Name}.{name}={column}", problem is null ? null : $"the setting {section.Name}.{name} names {problem}");
         }
 
-        if (settings.DefaultCursor is { } cursor) yield return Column("cursor", cursor, table => table.Cursor is not null);
-        foreach (var path in settings.FilterFields)
+        if (settings.DefaultCursor is { } cursor)
         {
-            yield return Column("filter", path, table => table.Columns.Any(column => RecordFields.IsIn(path, column.Name)));
+            yield return Column("cursor", cursor, isUsed: tables.Values.Any(table => table is null or { Cursor: not null }));
         }
 
-        (string, string?) Column(string setting, string name, Func<ScannedTable, bool> hasIt) => ($"{setting}={name}",
-            tables.Values.Any(table => table is null || hasIt(table)) ? null
-                : $"the setting {setting} names {name}, but no scanned table has that column");
+        var unmatched = filter.UnmatchedIn([.. tables.Select(each => each.Value?.Source ?? new(0, "", each.Key))]);
+        foreach (var path in settings.FilterFields) yield return Column("filter", path, isUsed: !unmatched.Contains(path));
+
+        static (string, string?) Column(string setting, string name, bool isUsed) =>
+            ($"{setting}={name}", isUsed ? null : $"the setting {setting} names {name}, but no scanned table has that column");
     }
 }
