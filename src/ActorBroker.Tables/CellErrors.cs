@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Registry;
 using ActorBroker.Registry.Rows;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect;

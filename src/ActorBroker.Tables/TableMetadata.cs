@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Connect;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Registry;
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Connect;
 using ActorBroker.Connect.Text;
 using ActorBroker.Registry;
 

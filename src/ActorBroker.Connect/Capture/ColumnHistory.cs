@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.Json;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
 using ActorBroker.Registry.Rows;

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.Json;
 using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Capture;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Messages.Delivery;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using MongoDB.Bson;
 using static ActorBroker.Connect.MongoDb.RowDocuments;

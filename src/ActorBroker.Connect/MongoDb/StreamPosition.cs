@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using MongoDB.Bson;
 
 namespace ActorBroker.Connect.MongoDb;

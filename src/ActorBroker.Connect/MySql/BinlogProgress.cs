@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
 

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.Json;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.MySql.Binlog;
 using ActorBroker.Connect.Running;

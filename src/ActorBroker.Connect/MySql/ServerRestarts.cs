@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Connect.MySql.Binlog;
 using ActorBroker.Connect.Running;
 using MySqlConnector;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ActorBroker.Connect.Running;
 
 /// <summary>A connector that consumes and commits by itself, because its target's state is committed together with its offsets.</summary>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Messages;
 using ActorBroker.Registry.Rows;
 using ActorBroker.Registry.Schemas;

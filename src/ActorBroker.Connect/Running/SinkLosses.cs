@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;

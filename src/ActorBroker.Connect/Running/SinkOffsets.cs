@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;

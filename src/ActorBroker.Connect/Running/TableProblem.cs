@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Registry.Schemas;
 
 namespace ActorBroker.Connect.Running;

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ActorBroker.Connect.Scan;
 
 /// <summary>The offset from which the lag is measured, so that a measurement needs no second connection.</summary>

@@ -1,7 +1,6 @@
 using System.Data;
 using System.IO.Hashing;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Running;
 using ActorBroker.Messages;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Connect.Running;
 using ActorBroker.Messages;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Verification;
 using ActorBroker.Messages;

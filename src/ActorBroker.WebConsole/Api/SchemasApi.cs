@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
-using ActorBroker.Registry.Schemas;
 using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;

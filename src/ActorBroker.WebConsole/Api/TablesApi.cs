@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Globalization;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Messages.Connectors;
 using ActorBroker.WebConsole.Http;

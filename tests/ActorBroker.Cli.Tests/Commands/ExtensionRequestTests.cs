@@ -4,7 +4,6 @@ using ActorBroker.Client;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Messages;
 using ActorBroker.Scrubbing;
 using ActorBroker.Tests.Support;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Cli.Migration;
-using ActorBroker.Client.Links;
 
 namespace ActorBroker.Cli.Tests.Commands;
 

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Connect.Running;
-using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Capture;
 

@@ -3,7 +3,6 @@ using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
 using ActorBroker.Topics;
 using ActorBroker.Undo;
 using Akka.Actor;

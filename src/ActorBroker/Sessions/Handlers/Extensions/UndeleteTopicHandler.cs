@@ -1,4 +1,3 @@
-using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
