@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Client.Connectors;
 
@@ -48,13 +50,23 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
     }
 
     /// <param name="value">Null deletes the key.</param>
-    public async Task WriteAsync(string key, string? value, CancellationToken ct)
+    public Task WriteAsync(string key, string? value, CancellationToken ct) => WriteAllAsync([new(key, value)], "", ct);
+
+    /// <summary>Reads all keys, and waits for open transactions.</summary>
+    internal async Task<StoredState> ReadStateAsync(CancellationToken ct) => new(
+        (await ReadAsync(waitsForTransactions: true, ct).ConfigureAwait(false))
+        .ToImmutableDictionary(each => each.Key, each => each.Value.Value));
+
+    /// <summary>Writes without a transaction, which would hold up all readers. Without changes, it creates no topic.</summary>
+    internal async Task WriteAllAsync(IReadOnlyCollection<KeyValuePair<string, string?>> changes, string prefix, CancellationToken ct)
     {
+        if (changes.Count == 0) return;
         await EnsureAsync(ct).ConfigureAwait(false);
         var producer = client.CreateProducer<string, string>(new() { IsTraced = false });
         await using (producer.ConfigureAwait(false))
         {
-            await producer.SendAsync(new(name, key, value), ct).WaitAsync(ct).ConfigureAwait(false);
+            var sent = changes.Select(each => producer.SendAsync(new(name, prefix + each.Key, each.Value), ct));
+            await Task.WhenAll(sent).WaitAsync(ct).ConfigureAwait(false);
         }
     }
 

@@ -9,7 +9,7 @@ using MongoDB.Driver;
 namespace ActorBroker.Connect.MongoDb;
 
 /// <summary>Captures the documents of a database's collections, and their changes.</summary>
-internal sealed class MongoSource : DatabaseSource, IVerifiable
+internal sealed class MongoSource : DatabaseSource<MongoSettings>, IVerifiable
 {
     private static readonly StateEntry<string?> Database = new("database", StateFormat.Text),
         ServerProcess = new("server-process", StateFormat.Text);
@@ -18,19 +18,16 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
     private const int WireVersionMin = 17, SampleSize = 1000;
     private static readonly TimeSpan MajorityTimeout = TimeSpan.FromMinutes(2), MajorityPollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MeasurementTimeout = TimeSpan.FromSeconds(10);
-    private readonly ConnectorContext _context;
     private readonly MongoConnection _mongo;
-    private readonly MongoSettings _settings;
     private SourceProgress? _lastAttempt;
 
     public MongoSource(ConnectorContext context)
+        : this(context, new(context, "from"))
     {
-        (_context, _mongo) = (context, new(context, "from"));
-        _settings = new(context.Settings, _mongo.DatabaseName);
-        Schemas = _settings.Format is { } format ? new(context.Client, format) : null;
     }
 
-    internal override SchemaEncoding? Schemas { get; }
+    private MongoSource(ConnectorContext context, MongoConnection mongo)
+        : base(context, new(context.Settings, mongo.DatabaseName)) => _mongo = mongo;
 
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -45,13 +42,13 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
         var listedAt = await AwaitMajorityAsync(primary, ct);
         await using var stream = OpenStream();
         if (stored is not null) await stream.CheckHistoryAsync(position, timeout: null, ct);
-        else position = position with { LastEvent = await stream.FindLastEventAsync(now, _context.Clock, ct) };
-        var collections = new CapturedCollections(capture, _settings);
+        else position = position with { LastEvent = await stream.FindLastEventAsync(now, Context.Clock, ct) };
+        var collections = new CapturedCollections(capture, Settings);
         var replaced = await PlanAsync(capture, collections, listed, position, ct);
         RaiseIfPossiblyRestored(capture, collections, position, primary);
         ScheduleRequests(capture, collections, isFirstStart: stored is null);
         await collections.CheckPartitionsAsync(ct);
-        var images = new ImageDemand(_mongo, _settings, capture.Progress);
+        var images = new ImageDemand(_mongo, Settings, capture.Progress);
         await images.ReviewAsync(position, ct);
         var changes = new MongoCapture(capture, collections, new(_mongo), stream, images, position)
         {
@@ -77,7 +74,7 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
     {
         var capture = Open(await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(StreamPosition.Entry), ct));
         using var records = capture.Records;
-        await foreach (var result in new MongoVerifier(capture, _settings, _mongo, context, common).RunAsync(ct)) yield return result;
+        await foreach (var result in new MongoVerifier(capture, Settings, _mongo, context, common).RunAsync(ct)) yield return result;
     }
 
     internal override async Task CheckPositionAsync(StateView offsets, CancellationToken ct)
@@ -109,9 +106,9 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
     }
 
     private ChangeCapture Open(StateView offsets) =>
-        new(_context, _settings, new(_context, _settings, new MongoDialect()), new(offsets));
+        new(Context, Settings, new(Context, Settings, new MongoDialect()), new(offsets));
 
-    private OplogStream OpenStream() => new(_mongo, _settings);
+    private OplogStream OpenStream() => new(_mongo, Settings);
 
     /// <summary>Only the discarded batch has the types that the registry refused, and a collection stays out until those fit.</summary>
     private void KeepRefusedFields(ChangeCapture capture)
@@ -126,11 +123,11 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
 
     private void ThrowIfKeysChanged(SourceProgress progress, bool hasStarted)
     {
-        ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted);
-        if ((progress[Database] ??= _settings.Database) != _settings.Database)
+        ChangeCapture.ThrowIfEncodingChanged(Context.Name, Settings, progress, hasStarted);
+        if ((progress[Database] ??= Settings.Database) != Settings.Database)
         {
             throw new ConnectorException(
-                $"the connector has read the database {progress[Database]}: create another for {_settings.Database}");
+                $"the connector has read the database {progress[Database]}: create another for {Settings.Database}");
         }
     }
 
@@ -166,18 +163,18 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
     /// <returns>The time of its last write.</returns>
     private async Task<ulong> AwaitMajorityAsync(BsonDocument primary, CancellationToken ct)
     {
-        var (hello, startedAt) = (await _mongo.HelloAsync(ct), _context.Clock.GetTimestamp());
+        var (hello, startedAt) = (await _mongo.HelloAsync(ct), Context.Clock.GetTimestamp());
         var time = StreamPosition.LastWriteOf(hello, isMajority: false);
         for (; hello.GetValue("electionId", null) == primary.GetValue("electionId", null); hello = await _mongo.HelloAsync(ct))
         {
             if (StreamPosition.LastWriteOf(hello, isMajority: true) >= time) return time;
-            if (_context.Clock.GetElapsedTime(startedAt) > MajorityTimeout)
+            if (Context.Clock.GetElapsedTime(startedAt) > MajorityTimeout)
             {
                 throw new ConnectorException($"MongoDB has not replicated its writes to a majority in {MajorityTimeout.TotalMinutes} "
                     + "minutes, and change streams wait for that: see rs.status() for members that are down or behind");
             }
 
-            await Task.Delay(MajorityPollInterval, _context.Clock, ct);
+            await Task.Delay(MajorityPollInterval, Context.Clock, ct);
         }
 
         throw new ConnectorException("MongoDB has elected another primary while the connector started");
@@ -192,18 +189,18 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
         var (progress, stored) = (capture.Progress, collections.Stored.ToHashSet());
         var uuids = listed.Where(each => each.Value["type"] == "collection")
             .ToDictionary(each => each.Key, each => MongoConnection.IdOf(each.Value));
-        if (_settings.Named.FirstOrDefault(name => !stored.Union(uuids.Keys).Any(each => _settings.Matches(name, each))) is { } missing)
+        if (Settings.Named.FirstOrDefault(name => !stored.Union(uuids.Keys).Any(each => Settings.Matches(name, each))) is { } missing)
         {
-            throw new ConnectorException(listed.Keys.Any(each => _settings.Matches(missing, each))
+            throw new ConnectorException(listed.Keys.Any(each => Settings.Matches(missing, each))
                 ? $"{missing} is a view or a time series, which have no change stream"
-                : $"the database {_settings.Database} has no collection {missing}: create it, or name it with a wildcard");
+                : $"the database {Settings.Database} has no collection {missing}: create it, or name it with a wildcard");
         }
 
         HashSet<string> replaced = [];
         await collections.CheckRefusedAsync(ct);
         foreach (var name in stored.Order(StringComparer.Ordinal).Union(uuids.Keys.Order(StringComparer.Ordinal)))
         {
-            var (table, layout) = (new SourceTable(1, _settings.Database, name), collections.Find(name, isEmpty: false));
+            var (table, layout) = (new SourceTable(1, Settings.Database, name), collections.Find(name, isEmpty: false));
             var (uuid, uuidOffset) = (uuids.GetValueOrDefault(name), CapturedCollections.Uuids[table]);
             if (layout is null)
             {
@@ -234,13 +231,13 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
     /// <summary>Adds the collections that no longer exist, but whose topics have rows from before a reset. Each counts as empty.</summary>
     private async Task FindDroppedAsync(ChangeCapture capture, CapturedCollections collections, CancellationToken ct)
     {
-        var (progress, database) = (capture.Progress, RouteTemplate.Escape($"{_settings.Database}."));
-        progress.KeysOf(WrittenTopics.Inherited.Within($"{_context.Name}.{database}")).ForEach(name => collections.AddDropped(name));
+        var (progress, database) = (capture.Progress, RouteTemplate.Escape($"{Settings.Database}."));
+        progress.KeysOf(WrittenTopics.Inherited.Within($"{Context.Name}.{database}")).ForEach(name => collections.AddDropped(name));
         if (progress.Has(StreamPosition.Entry)) return;
 
         // Such a topic may be another program's, so only the user can have it truncated.
         var unrecorded = await PreviouslyCapturedTables.FindTablesAsync(
-            _context, name => name.StartsWith(database, StringComparison.Ordinal), _settings.TruncatesFirst, ct);
+            Context, name => name.StartsWith(database, StringComparison.Ordinal), Settings.TruncatesFirst, ct);
         foreach (var name in unrecorded)
         {
             if (collections.AddDropped(name[database.Length..]) is not { } table) continue;
@@ -254,8 +251,8 @@ internal sealed class MongoSource : DatabaseSource, IVerifiable
         var progress = capture.Progress;
         foreach (var pattern in capture.TakeSnapshotRequests(isFirstStart))
         {
-            SourceTable[] tables = [.. collections.All.Select(each => each.Table).Where(table => _settings.Matches(pattern, table.Name))];
-            var isLeftOut = capture.Admission.LeftOut.Exists(table => _settings.Matches(pattern, table[(_settings.Database.Length + 1)..]));
+            SourceTable[] tables = [.. collections.All.Select(each => each.Table).Where(table => Settings.Matches(pattern, table.Name))];
+            var isLeftOut = capture.Admission.LeftOut.Exists(table => Settings.Matches(pattern, table[(Settings.Database.Length + 1)..]));
             if (tables is [] && !isLeftOut) throw new ConnectorException($"{pattern} is not a collection that the connector captures");
             foreach (var table in tables)
             {

@@ -11,20 +11,9 @@ namespace ActorBroker.Connect.MySql;
 /// <summary>Captures the rows of MariaDB or MySQL tables, and then their changes, from the row binlog.</summary>
 /// <remarks>A snapshot is always written at its place in the order of changes, so a row never reverts to an older state. The connector
 /// writes nothing to the server.</remarks>
-internal sealed class MySqlSource : DatabaseSource, IVerifiable
+internal sealed class MySqlSource(ConnectorContext context) : DatabaseSource<MySqlSettings>(context, new(context)), IVerifiable
 {
-    private readonly ConnectorContext _context;
-    private readonly MySqlSettings _settings;
-    private readonly MySqlDatabase _database;
-
-    public MySqlSource(ConnectorContext context)
-    {
-        (_context, _settings) = (context, new(context));
-        _database = new(_settings.Address);
-        Schemas = _settings.Format is { } format ? new(context.Client, format) : null;
-    }
-
-    internal override SchemaEncoding? Schemas { get; }
+    private MySqlDatabase Database => field ??= new(Settings.Address);
 
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -33,7 +22,7 @@ internal sealed class MySqlSource : DatabaseSource, IVerifiable
         await using var probe = capture.Probe;
         var progress = capture.Progress;
         var (plan, isFirstStart) = (new TablePlan(capture) { IsPatient = progress.Gtids is null }, progress.Gtids is null);
-        ChangeCapture.ThrowIfEncodingChanged(_context.Name, _settings, progress, hasStarted: !isFirstStart);
+        ChangeCapture.ThrowIfEncodingChanged(Context.Name, Settings, progress, hasStarted: !isFirstStart);
         await CheckServerAsync(capture, ct);
         capture.Waits.Clear();
         if (isFirstStart) capture.Partitions.OnFirstStart();
@@ -57,14 +46,14 @@ internal sealed class MySqlSource : DatabaseSource, IVerifiable
     protected override async Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
         if (positions[BinlogPosition.Entry] is not { } position) return await MeasureFirstStartAsync(ct);
-        var server = await ServerInfo.ReadAsync(_database, ct);
-        await server.ThrowIfUnloggedAsync(_database, _settings, ct);
-        var alarm = await new BinlogHistory(_context.Name, _database, server).ProblemAsync(position, ct)
+        var server = await ServerInfo.ReadAsync(Database, ct);
+        await server.ThrowIfUnloggedAsync(Database, Settings, ct);
+        var alarm = await new BinlogHistory(Context.Name, Database, server).ProblemAsync(position, ct)
             ?? string.Join("; ", HiddenChanges.AlarmsIn(positions).Prepend(SourceAlarms.Read(positions)).OfType<string>());
         var reached = position.Server == server.Id ? position.Reached : BinlogPlace.None;
-        var unread = (await ServerInfo.FileEndsAsync(_database, ct)).Where(reached.IsBefore);
+        var unread = (await ServerInfo.FileEndsAsync(Database, ct)).Where(reached.IsBefore);
         var bytes = unread.Sum(end => end.Offset - (end.File == reached.File ? reached.Offset : 0));
-        var waiting = SnapshotWaits.Read(positions, await TableLocks.BlockedAsync(_context.Name, _database, ct));
+        var waiting = SnapshotWaits.Read(positions, await TableLocks.BlockedAsync(Context.Name, Database, ct));
         return new(bytes, "bytes", alarm.Length == 0 ? null : alarm) { Waiting = waiting };
     }
 
@@ -79,13 +68,13 @@ internal sealed class MySqlSource : DatabaseSource, IVerifiable
 
     internal override void Migrate(StateEditor state, StateView old) => HiddenChanges.Migrate(state, old);
 
-    protected override ValueTask CloseAsync() => _database.DisposeAsync();
+    protected override ValueTask CloseAsync() => Database.DisposeAsync();
 
     private async Task<ConnectorLag?> MeasureFirstStartAsync(CancellationToken ct)
     {
         try
         {
-            return await TableLocks.BlockedAsync(_context.Name, _database, ct) is [var wait, ..]
+            return await TableLocks.BlockedAsync(Context.Name, Database, ct) is [var wait, ..]
                 ? new(0, KnownLosses.UnknownLag) { Waiting = wait }
                 : null;
         }
@@ -99,28 +88,28 @@ internal sealed class MySqlSource : DatabaseSource, IVerifiable
     private async Task<MySqlCapture> OpenAsync(StateView offsets, CancellationToken ct)
     {
         // This connection is idle during a snapshot, however long that takes.
-        await _database.QueryAsync("SET wait_timeout = 2000000", ct);
+        await Database.QueryAsync("SET wait_timeout = 2000000", ct);
 
         // The binlog has the primary key that MySQL generates for a table without one, so the catalog must show it too.
-        await _database.QueryAsync("SET @unused = 0 /*!80030 , show_gipk_in_create_table_and_information_schema = ON */", ct);
-        var server = await ServerInfo.ReadAsync(_database, ct);
-        return new(_context, _settings, _database, server, new(offsets, server));
+        await Database.QueryAsync("SET @unused = 0 /*!80030 , show_gipk_in_create_table_and_information_schema = ON */", ct);
+        var server = await ServerInfo.ReadAsync(Database, ct);
+        return new(Context, Settings, Database, server, new(offsets, server));
     }
 
     private async Task CheckServerAsync(MySqlCapture capture, CancellationToken ct)
     {
         await using var trial = capture.NewConnection();
         var (server, position) = (capture.Server, capture.Progress.Position);
-        var denied = await server.MissingPrivilegesAsync(_database, trial, ct);
+        var denied = await server.MissingPrivilegesAsync(Database, trial, ct);
 
         // A loss is stored first: its traces may be gone by the time that the settings are right.
         if (position is not null && denied.Count == 0)
         {
-            await server.ThrowIfUnloggedAsync(_database, _settings, ct);
+            await server.ThrowIfUnloggedAsync(Database, Settings, ct);
             await capture.Binlog.CheckAsync(position, capture.NewConnection, ct);
         }
 
-        List<string> problems = [.. await server.ProblemsAsync(_database, ct), .. denied];
+        List<string> problems = [.. await server.ProblemsAsync(Database, ct), .. denied];
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
         await capture.Restarts.StartAsync(ct);
         if (server.IsMariaDb) await capture.Gaps.StartAsync(ct);

@@ -122,7 +122,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                     $"there is no kind {description.Kind}: this worker has {string.Join(", ", workerContext.Options.Kinds.Keys.Order())}");
 
             await using var connector = create(
-                new ConnectorContext(description.Name, description.OffsetsId, settings, workerContext.Client, workerContext.Options.Clock));
+                new ConnectorContext(description.Name, description.Lineage, settings, workerContext.Client, workerContext.Options.Clock));
             if (connector is SourceConnector source)
             {
                 (source.ReadOffsetsOf, source.StateTopic) = (ReadOffsetsAsync, $"{workerContext.Catalog.GroupId}.state.{description.Name}");

@@ -11,9 +11,7 @@ internal sealed class LossCopies(BrokerClient client, ConnectorCatalog catalog, 
     private readonly CompactedTopic _topic = SourceResources.TopicOf(client, catalog);
     private readonly string _prefix = $"lost {connector.Kind} {connector.Name} ";
 
-    public async Task<StateView> ReadAsync(CancellationToken ct) => new(
-        (await _topic.ReadAsync(waitsForTransactions: true, ct)).Where(each => each.Key.StartsWith(_prefix, StringComparison.Ordinal))
-        .ToDictionary(each => each.Key[_prefix.Length..], each => each.Value.Value));
+    public async Task<StateView> ReadAsync(CancellationToken ct) => (await _topic.ReadStateAsync(ct)).Within(_prefix);
 
     /// <summary>The offsets of a sink that has not run since its reset still lack its losses.</summary>
     public async Task<StoredState> ReadWithOffsetsAsync(bool waitsForTransactions, CancellationToken ct) =>
@@ -36,8 +34,6 @@ internal sealed class LossCopies(BrokerClient client, ConnectorCatalog catalog, 
 
     public Task EnsureAsync(CancellationToken ct) => _topic.EnsureAsync(ct);
 
-    public async Task DeleteAsync(CancellationToken ct)
-    {
-        foreach (var name in (await ReadAsync(ct)).Texts.Keys) await _topic.WriteAsync(_prefix + name, null, ct);
-    }
+    public async Task DeleteAsync(CancellationToken ct) =>
+        await _topic.WriteAllAsync(StateChanges.Deleting(await ReadAsync(ct)), _prefix, ct);
 }

@@ -30,7 +30,7 @@ internal static class MaskUsage
     /// <summary>Call it after the transforms.</summary>
     public static void Record(FieldRules rules, SourceBatch batch, StoredState stored)
     {
-        if (!rules.Masked.Any()) return;
+        if (rules.Masked.Count == 0) return;
         var state = stored.With(batch.Changes);
         foreach (var entry in rules.Masked.Where(entry => IsOpen(entry, state)))
         {

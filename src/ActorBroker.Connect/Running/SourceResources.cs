@@ -26,29 +26,19 @@ internal sealed class SourceResources(BrokerClient client, ConnectorCatalog cata
     public async Task<StoredState> AddToAsync(StoredState state, CancellationToken ct) => AddTo(state, await ReadAllAsync(ct));
 
     /// <summary>Reads the entries of all connectors, among which are their <see cref="WrittenTopics"/>.</summary>
-    public async Task<Dictionary<string, string>> ReadAllAsync(CancellationToken ct) =>
-        (await _topic.ReadAsync(waitsForTransactions: true, ct)).ToDictionary(each => each.Key, each => each.Value.Value);
+    public Task<StoredState> ReadAllAsync(CancellationToken ct) => _topic.ReadStateAsync(ct);
 
-    public StoredState AddTo(StoredState state, Dictionary<string, string> all) =>
-        all.TryGetValue(_key, out var entry) ? state.With(Entry, entry) : state;
+    public StoredState AddTo(StoredState state, StateView all) =>
+        all[Entry with { Name = _key }] is { } entry ? state.With(Entry, entry) : state;
 
     /// <param name="resources">Null deletes the entry.</param>
     public Task StoreAsync(string? resources, CancellationToken ct) => _topic.WriteAsync(_key, resources, ct);
 
-    public StateView LastingIn(Dictionary<string, string> all) => new(all
-        .Where(each => each.Key.StartsWith($"{_key} ", StringComparison.Ordinal) && Lasting.Declares(each.Key[(_key.Length + 1)..]))
-        .ToDictionary(each => each.Key[(_key.Length + 1)..], each => each.Value));
+    public StateView LastingIn(StateView all) => all.Within($"{_key} ");
 
-    /// <summary>Call it before the offsets are committed. It stays out of their transaction, as all connectors read this topic.</summary>
-    public async Task CopyLastingAsync(StateChanges changes, CancellationToken ct)
-    {
-        var lasting = changes.Where(each => Lasting.Declares(each.Key)).ToList();
-        if (lasting.Count == 0) return;
-        await _topic.EnsureAsync(ct);
-        await using var producer = client.CreateProducer<string, string>(new() { IsTraced = false });
-        await Task.WhenAll(lasting.Select(each => producer.SendAsync(new(_topic.Name, $"{_key} {each.Key}", each.Value), ct)))
-            .WaitAsync(ct);
-    }
+    /// <summary>Call it before the offsets are committed.</summary>
+    public Task CopyLastingAsync(StateChanges changes, CancellationToken ct) =>
+        _topic.WriteAllAsync([.. changes.Where(each => Lasting.Declares(each.Key))], $"{_key} ", ct);
 
     public async Task DeleteLastingAsync(CancellationToken ct) =>
         await CopyLastingAsync(StateChanges.Deleting(LastingIn(await ReadAllAsync(ct))), ct);

@@ -57,13 +57,10 @@ internal sealed class SourceRun(
         var targets = source.TablesIn(transactions.State).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
-        var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : [];
-        var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries.Keys, targets, ct) : [];
-        foreach (var (name, text) in transactions.State.IsEmpty ? resources.LastingIn(entries).Texts : StoredState.Empty.Texts)
-        {
-            inherited[name] = text;
-        }
-
+        var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : StoredState.Empty;
+        var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries, targets, ct) : [];
+        var lasting = transactions.State.IsEmpty ? resources.LastingIn(entries) : StoredState.Empty;
+        foreach (var (name, text) in lasting.Texts) inherited[name] = text;
         var state = transactions.State.With(inherited);
         foreach (var (table, problem) in _problems) state = state.With(TableProblem.OfLastAttempt[table], problem);
         if (source.CreatesResources) state = resources.AddTo(state, entries);
@@ -98,11 +95,10 @@ internal sealed class SourceRun(
 
     /// <summary>Stores a loss for each table whose topic was deleted.</summary>
     /// <returns>The offsets with which the source begins if its topics have rows from before a reset.</returns>
-    private async Task<StateChanges> ReviewWrittenAsync(
-        IEnumerable<string> keys, List<(string, string)> targets, CancellationToken ct)
+    private async Task<StateChanges> ReviewWrittenAsync(StateView entries, List<(string, string)> targets, CancellationToken ct)
     {
         StateChanges offsets = [], losses = [];
-        foreach (var (topic, target, exists) in await written.LoadAsync(keys, targets, ct))
+        foreach (var (topic, target, exists) in await written.LoadAsync(entries, targets, ct))
         {
             if (!transforms.CanRoute(topic, target)) continue;
             if (exists) _unwritten.Add(target);

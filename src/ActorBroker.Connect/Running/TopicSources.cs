@@ -24,7 +24,7 @@ internal sealed class TopicSources(WorkerContext worker)
     private async Task<List<(string, string)>> ReadAsync(string[] topics, CancellationToken ct)
     {
         List<(string, string)> found = [];
-        var written = await WrittenTopics.ReadAllAsync(worker.Client, worker.Catalog, ct);
+        var written = (await SourceResources.TopicOf(worker.Client, worker.Catalog).ReadStateAsync(ct)).KeysOf(WrittenTopics.All);
         foreach (var source in written.Where(each => topics.Contains(each.Target)).GroupBy(each => each.Connector, each => each.Topic))
         {
             if (!(await worker.Catalog.ListAsync(ct: ct)).TryGetValue(source.Key, out var connector)) continue;

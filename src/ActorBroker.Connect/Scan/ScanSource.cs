@@ -8,35 +8,26 @@ namespace ActorBroker.Connect.Scan;
 
 /// <summary>Captures tables, views and queries of any SQL database, by comparing their rows with the hashes of what it has
 /// published.</summary>
-internal sealed class ScanSource : DatabaseSource, IVerifiable
+/// <param name="drivers">The drivers that are not built in, by their prefixes.</param>
+internal sealed class ScanSource(ConnectorContext context, IReadOnlyDictionary<string, ScanDriver> drivers)
+    : DatabaseSource<ScanSettings>(context, new(context.Settings)), IVerifiable
 {
     public const string Kind = "scan";
-    private readonly ConnectorContext _context;
-    private readonly ScanEngine _engine;
-    private readonly ScanSettings _settings;
+    private readonly ScanEngine _engine = ScanEngines.Of(context, drivers);
 
-    /// <param name="drivers">The drivers that are not built in, by their prefixes.</param>
-    public ScanSource(ConnectorContext context, IReadOnlyDictionary<string, ScanDriver> drivers)
-    {
-        (_context, _engine, _settings) = (context, ScanEngines.Of(context, drivers), new(context.Settings));
-        Schemas = _settings.Format is { } format ? new(context.Client, format) : null;
-    }
-
-    internal override SchemaEncoding? Schemas { get; }
-
-    private HashTopic Hashes => new(_context.Client, StateTopic!);
+    private HashTopic Hashes => new(Context.Client, StateTopic!);
 
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var capture = new ScanCapture(_context, _settings, positions);
+        var capture = new ScanCapture(Context, Settings, positions);
         using var records = capture.Records;
-        await using var run = new ScanRun(capture, _settings, _engine, Hashes);
+        await using var run = new ScanRun(capture, Settings, _engine, Hashes);
         await foreach (var batch in run.ReadAsync(ct)) yield return batch;
     }
 
     protected override Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct) =>
         Task.FromResult(positions[ScanHeartbeat.Entry] is { } heartbeat
-            ? new ConnectorLag(heartbeat.LagAt(_context.Clock.GetUtcNow(), _settings.Heartbeat), "seconds", SourceAlarms.Read(positions))
+            ? new ConnectorLag(heartbeat.LagAt(Context.Clock.GetUtcNow(), Settings.Heartbeat), "seconds", SourceAlarms.Read(positions))
             : null);
 
     public override Task RemoveAsync(CancellationToken ct) => Hashes.DeleteAsync(ct);
@@ -45,10 +36,10 @@ internal sealed class ScanSource : DatabaseSource, IVerifiable
         VerifyContext context, CommonSettings common, [EnumeratorCancellation] CancellationToken ct)
     {
         var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(ScanHeartbeat.Entry), ct);
-        var capture = new ScanCapture(_context, _settings, offsets);
+        var capture = new ScanCapture(Context, Settings, offsets);
         using var records = capture.Records;
         await using var connection = new ScanConnection(_engine);
-        await foreach (var result in new ScanVerifier(capture, _settings, connection, Hashes, context, common).RunAsync(ct))
+        await foreach (var result in new ScanVerifier(capture, Settings, connection, Hashes, context, common).RunAsync(ct))
         {
             yield return result;
         }

@@ -62,7 +62,7 @@ internal sealed record VerifyContext(WorkerContext Worker, ConnectorDescription 
             if (pause < PollMax) continue;
             var now = (await Worker.Catalog.ListAsync(ct: ct)).GetValueOrDefault(connector.Name);
 
-            if (now?.OffsetsId != connector.OffsetsId) throw new ConnectorException($"{connector} was deleted or reset meanwhile");
+            if (now?.Lineage != connector.Lineage) throw new ConnectorException($"{connector} was deleted or reset meanwhile");
             if (now.Goal != ConnectorGoal.Run) throw new ConnectorException($"{connector} is not running, so it cannot {what}: resume it");
             var status = (await Worker.Catalog.ReadStatusesAsync(ct)).GetValueOrDefault(connector.Name);
             if (status?.State != ConnectorState.Failing) healthyAt = Clock.GetTimestamp();

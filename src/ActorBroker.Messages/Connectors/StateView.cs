@@ -19,6 +19,10 @@ internal class StateView(IReadOnlyDictionary<string, string> texts)
     public bool AgreesWith<T>(StateView other, StateEntry<T> entry) =>
         texts.GetValueOrDefault(entry.Name) == other.Texts.GetValueOrDefault(entry.Name);
 
+    /// <summary>A copy of the entries whose names have a prefix, without it.</summary>
+    public StoredState Within(string prefix) => new(texts.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal))
+        .ToImmutableDictionary(each => each.Key[prefix.Length..], each => each.Value));
+
     public List<TKey> KeysOf<TKey, T>(StateFamily<TKey, T> family)
     {
         List<TKey> keys = [];

@@ -6,7 +6,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Undo;
 
-/// <summary>Request: one of the actions of <see cref="TrashNames"/>, other than listing. Answered by <see cref="TrashServed"/>.</summary>
+/// <summary>Request: one of the actions of <see cref="TrashNames"/>. Answered by <see cref="TrashServed"/>.</summary>
 internal sealed record ServeTrash(RequestId Id, sbyte Action, TrashEntryData Entry, int Partition, long Offset);
 
 /// <summary>Request: add this node's sizes to the entries, which the receiver owns until it answers with <see cref="TrashServed"/>.

@@ -10,7 +10,10 @@ public sealed class DeclaredStateTests
     private static readonly TopicPartition Orders = new("orders", 3);
     private static readonly Dictionary<string, long?> Ends = new() { [$"{Orders}"] = 10 };
     private static readonly object[] SampleKeys =
-        ["KEY", Orders, (Orders, "TARGET"), (SinkLoss.Damaged, Orders), ("TOPIC", "TARGET"), new Loss(LossCause.Keys, "TABLE")];
+    [
+        "KEY", Orders, (Orders, "TARGET"), (SinkLoss.Damaged, Orders), ("TOPIC", "TARGET"), ("CONNECTOR", "TOPIC", "TARGET"),
+        new Loss(LossCause.Keys, "TABLE"),
+    ];
 
     /// <summary>The owners whose entries are a sink's notes.</summary>
     private static readonly string[] OwnersOfNotes =

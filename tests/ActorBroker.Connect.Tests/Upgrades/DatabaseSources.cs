@@ -73,8 +73,8 @@ internal sealed class DatabaseSources(UpgradedNode node, UpgradeServers servers,
 
     private static string DocumentOf(Item row) => $$"""{ _id: {{row.Id}}, name: "{{row.Name}}" }""";
 
-    private Task RunSqlAsync(string sql) =>
-        Task.WhenAll(servers.Shop.RunAsync(sql), servers.MariaDb.RunAsync(sql), servers.MySql.RunAsync(sql));
+    private async Task RunSqlAsync(string sql) =>
+        await Task.WhenAll(servers.Shop.RunAsync(sql), servers.MariaDb.RunAsync(sql), servers.MySql.RunAsync(sql));
 
     /// <summary>Without a row's old values, the source also deletes it from regions that never had it.</summary>
     private Task AwaitRegionAsync(string topic, string region) => Arrivals.AwaitEachOnceAsync(

@@ -10,7 +10,7 @@ using Avro.Generic;
 using Avro.Specific;
 using Confluent.SchemaRegistry.Serdes;
 using Google.Protobuf;
-using Registry = Confluent.SchemaRegistry;
+using Theirs = Confluent.SchemaRegistry;
 
 namespace ActorBroker.Hosting.Tests.Schemas;
 
@@ -21,7 +21,7 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
     private static readonly Order Ann = new() { Customer = "ann", Total = 20.5 };
 
     private readonly SchemaRegistryClient _ours = node.NewRegistry();
-    private readonly Registry.CachedSchemaRegistryClient _theirs = new(new Registry.SchemaRegistryConfig { Url = node.Url });
+    private readonly Theirs.CachedSchemaRegistryClient _theirs = new(new Theirs.SchemaRegistryConfig { Url = node.Url });
 
     public void Dispose()
     {
@@ -50,7 +50,7 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
     public async Task A_schema_GUID_in_a_header_is_read_and_never_written_again()
     {
         var (headers, serde) = (new Confluent.Kafka.Headers(), _ours.Avro<Order>());
-        var config = new AvroSerializerConfig { SchemaIdStrategy = Registry.SchemaIdSerializerStrategy.Header };
+        var config = new AvroSerializerConfig { SchemaIdStrategy = Theirs.SchemaIdSerializerStrategy.Header };
         var theirs = await new AvroSerializer<Order>(_theirs, config)
             .SerializeAsync(Ann, new(Confluent.Kafka.MessageComponentType.Value, "tagged", headers));
         var context = new SerializationContext("tagged", false, [new(headers[0].Key, headers[0].GetValueBytes())]);
@@ -70,8 +70,8 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
             {"type":"record","name":"Order","namespace":"ActorBroker.Samples.Orders","fields":[
               {"name":"City","type":"geo.City"},{"name":"Total","type":"int"},{"name":"Customer","type":"string"}]}
             """;
-        await _theirs.RegisterSchemaAsync("city", new Registry.Schema(City.Replace("City", "geo.City", StringComparison.Ordinal), default));
-        var id = await _theirs.RegisterSchemaAsync("later-value", new Registry.Schema(Later, [new("geo.City", "city", 1)], default));
+        await _theirs.RegisterSchemaAsync("city", new Theirs.Schema(City.Replace("City", "geo.City", StringComparison.Ordinal), default));
+        var id = await _theirs.RegisterSchemaAsync("later-value", new Theirs.Schema(Later, [new("geo.City", "city", 1)], default));
 
         var order = await ReadAsync(_ours.Avro<Order>(), [.. Header(id), 2, (byte)'x', 14, 4, .. "bo"u8]);
 
@@ -85,7 +85,7 @@ public sealed class WireFormatTests(RegistryNode node) : IDisposable
             {"type":"record","name":"ActorBroker.Samples.Orders.Order","namespace":null,"fields":[
               {"name":"Total","type":"int","aliases":["Customer"]},{"name":"Customer","type":"string"}]}
             """;
-        var id = await _theirs.RegisterSchemaAsync("dialect-value", new Registry.Schema(Written, default));
+        var id = await _theirs.RegisterSchemaAsync("dialect-value", new Theirs.Schema(Written, default));
 
         Assert.Equal(new Order { Customer = "bo", Total = 7 }, await ReadAsync(_ours.Avro<Order>(), [.. Header(id), 14, 4, .. "bo"u8]));
     }

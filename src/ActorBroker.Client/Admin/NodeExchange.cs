@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>Requests that concern one given node.</summary>
-internal static class NodeRequests
+internal static class NodeExchange
 {
     /// <summary>Sends a request until it succeeds, fails for good or times out.</summary>
     /// <param name="failure">The start of the error message.</param>
