@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Running;

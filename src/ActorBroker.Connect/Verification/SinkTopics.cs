@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Connect.Running;
