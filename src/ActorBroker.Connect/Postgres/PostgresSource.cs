@@ -98,7 +98,7 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
     private async Task<CaptureContext> OpenAsync(WalProgress progress, OwnedResources ownership, CancellationToken ct)
     {
         await Server.GiveWayAsync(ct);
-        var name = (await Server.QueryAsync("SELECT currentServer()", ct))[0][0]!;
+        var name = (await Server.QueryAsync("SELECT current_database()", ct))[0][0]!;
         var records = new ChangeRecords(Context, Settings, new PostgresDialect(name, hasTextDomains: ownership.IsOfEarlierRelease));
         var publication = new Publication(Server, Settings.Publication, ownership.Token);
         return new(Context, Settings, records, progress) { Database = Server, Slot = Slot, Publication = publication };

@@ -34,12 +34,12 @@ internal sealed class RenamedMaskedColumns(UpgradedNode node, TestDatabase shop)
 
     public override async Task CheckAsync()
     {
-        foreach (var (name, prefix) in new[] { (Postgres, $"{Postgres}.public"), (Scan, Scan) })
+        foreach (var name in ConnectorsWithAlarms)
         {
             await (_renames == 0 ? node.AwaitNoAlarmAsync(name) : node.AwaitAlarmAsync(name, Tables[1..(_renames + 1)]));
             foreach (var table in Tables)
             {
-                var (topic, inserts) = ($"{prefix}.{table}", table == Unchanged ? _renames : 0);
+                var (topic, inserts) = ($"{name}.public.{table}", table == Unchanged ? _renames : 0);
                 await node.AwaitEventsAsync(topic, [new("r", 0), .. Enumerable.Range(1, inserts).Select(id => new ChangeEvent("c", id))]);
                 Assert.DoesNotContain(await node.RecordsAsync(topic), value => value.Contains("secret", StringComparison.Ordinal));
             }
