@@ -9,13 +9,19 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>Captures the rows of tables, and then their changes, by logical replication.</summary>
 /// <remarks>A snapshot's rows are always written at their WAL position in the order of changes, so a row never reverts to an older
 /// state. Only the first snapshot comes before all changes.</remarks>
-internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<SourceSettings>(context, new(context)), IVerifiable
+internal sealed class PostgresSource : DatabaseSource<SourceSettings>, IVerifiable
 {
+    private readonly Database _database;
+    private readonly Slot _slot;
+
+    public PostgresSource(ConnectorContext context)
+        : base(context, new(context))
+    {
+        _database = new Database(Settings.Address);
+        _slot = new Slot(context, Settings, _database);
+    }
+
     internal override bool CreatesResources => true;
-
-    private Database Server => field ??= new(Settings.Address);
-
-    private Slot Slot => field ??= new(Context, Settings, Server);
 
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -25,8 +31,8 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
         using var records = capture.Records;
         await using var plan = new CapturePlan(capture);
         await CheckHistoryAsync(progress, ct);
-        await ownership.UpgradeAsync(Server, Settings, ct);
-        await Slot.CheckAsync(ownership, isFirstStart: progress.Next is null, ct);
+        await ownership.UpgradeAsync(_database, Settings, ct);
+        await _slot.CheckAsync(ownership, isFirstStart: progress.Next is null, ct);
         await plan.CheckAsync(ct);
         await foreach (var batch in SetUpAsync(capture, plan, ownership, ct)) yield return batch;
         if (progress.Next is null)
@@ -43,10 +49,10 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
         var ownership = OwnedResources.Stored(Context, positions);
 
         // The application must not fail for long, even if the connector is paused, or has stopped at that table.
-        await Server.GiveWayAsync(ct);
-        await ownership.OwnPublication(Server, Settings).WithdrawUnidentifiedAsync(Settings.Outbox, ct);
-        var lag = await Slot.MeasureAsync(positions[ChangePosition.Entry], () => BeforeResetAsync(ownership, ct), ownership, ct);
-        var waiting = SnapshotWaits.Read(positions, await Blockers.OfConnectorAsync(Server, ct));
+        await _database.GiveWayAsync(ct);
+        await ownership.OwnPublication(_database, Settings).WithdrawUnidentifiedAsync(Settings.Outbox, ct);
+        var lag = await _slot.MeasureAsync(positions[ChangePosition.Entry], () => BeforeResetAsync(ownership, ct), ownership, ct);
+        var waiting = SnapshotWaits.Read(positions, await Blockers.OfConnectorAsync(_database, ct));
         lag ??= waiting is null ? null : new(0, KnownLosses.UnknownLag);
         return lag is null ? null : lag with { Alarm = lag.Alarm ?? SourceAlarms.Read(positions), Waiting = waiting };
     }
@@ -57,28 +63,28 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
         var offsets = await context.AwaitOffsetsAsync(context.Connector, "start", each => each.Has(ChangePosition.Entry), ct);
         var capture = await OpenAsync(new(offsets, Settings.Publication), OwnedResources.Stored(Context, offsets), ct);
         using var records = capture.Records;
-        await Server.QueryAsync("SET statement_timeout = 0; SET lock_timeout = 0", ct);
+        await _database.QueryAsync("SET statement_timeout = 0; SET lock_timeout = 0", ct);
         await foreach (var result in new PostgresVerifier(capture, context, common.Transforms).RunAsync(ct)) yield return result;
     }
 
     /// <summary>Without the stream, a restore shows only until the WAL has grown past the position again.</summary>
     internal override async Task CheckPositionAsync(StateView offsets, CancellationToken ct)
     {
-        if (offsets[ChangePosition.Entry] is { } next && await Slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
+        if (offsets[ChangePosition.Entry] is { } next && await _slot.EndsBeforeAsync(next, ct)) throw ServerHistory.SetBack(next);
     }
 
     internal override async Task RemoveAsync(StateView offsets, CancellationToken ct)
     {
         var ownership = OwnedResources.Stored(Context, offsets);
         if (!ownership.HasSlot) return;
-        if ((await ownership.VerifyAsync(Server, Settings, ct)).HasSlot)
+        if ((await ownership.VerifyAsync(_database, Settings, ct)).HasSlot)
         {
-            await Slot.CheckDroppableAsync(offsets[ChangePosition.Entry] ?? await BeforeResetAsync(ownership, ct), ct);
-            await Slot.DropOwnAsync(ct);
+            await _slot.CheckDroppableAsync(offsets[ChangePosition.Entry] ?? await BeforeResetAsync(ownership, ct), ct);
+            await _slot.DropOwnAsync(ct);
         }
 
-        await ownership.UpgradeAsync(Server, Settings, ct);
-        await ownership.OwnPublication(Server, Settings).DropIfOwnAsync(ct);
+        await ownership.UpgradeAsync(_database, Settings, ct);
+        await ownership.OwnPublication(_database, Settings).DropIfOwnAsync(ct);
     }
 
     /// <summary>A requested snapshot of a release before 1.5.0 continues as a repeated one. The layout does not show the order of a key's
@@ -93,15 +99,15 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
         }
     }
 
-    protected override ValueTask CloseAsync() => Server.DisposeAsync();
+    protected override ValueTask CloseAsync() => _database.DisposeAsync();
 
     private async Task<CaptureContext> OpenAsync(WalProgress progress, OwnedResources ownership, CancellationToken ct)
     {
-        await Server.GiveWayAsync(ct);
-        var name = (await Server.QueryAsync("SELECT current_database()", ct))[0][0]!;
+        await _database.GiveWayAsync(ct);
+        var name = (await _database.QueryAsync("SELECT current_database()", ct))[0][0]!;
         var records = new ChangeRecords(Context, Settings, new PostgresDialect(name, hasTextDomains: ownership.IsOfEarlierRelease));
-        var publication = new Publication(Server, Settings.Publication, ownership.Token);
-        return new(Context, Settings, records, progress) { Database = Server, Slot = Slot, Publication = publication };
+        var publication = new Publication(_database, Settings.Publication, ownership.Token);
+        return new(Context, Settings, records, progress) { Database = _database, Slot = _slot, Publication = publication };
     }
 
     /// <summary>How far the slot was read before an offset reset, if the slot has not been replaced since; null if that is unknown. The
@@ -115,7 +121,7 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
     {
         if (progress.Next is not { } next) return;
         var server = await ServerHistory.FollowAsync(Settings.Address, progress[ServerHistory.Entry], next, ct);
-        if (server is null || !await Slot.CoversAsync(next, ct)) throw ServerHistory.SetBack(next);
+        if (server is null || !await _slot.CoversAsync(next, ct)) throw ServerHistory.SetBack(next);
         progress[ServerHistory.Entry] = server;
     }
 
@@ -123,10 +129,10 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
     private async IAsyncEnumerable<SourceBatch> SetUpAsync(
         CaptureContext capture, CapturePlan plan, OwnedResources stored, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (progress, verified) = (capture.Progress, await stored.VerifyAsync(Server, Settings, ct));
+        var (progress, verified) = (capture.Progress, await stored.VerifyAsync(_database, Settings, ct));
         var isFirstStart = progress.Next is null;
-        if (verified.HasSlot != stored.HasSlot) await Slot.CheckAsync(verified, isFirstStart, ct);
-        if (isFirstStart && verified.HasSlot) await Slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
+        if (verified.HasSlot != stored.HasSlot) await _slot.CheckAsync(verified, isFirstStart, ct);
+        if (isFirstStart && verified.HasSlot) await _slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
         if (isFirstStart) progress[ServerHistory.Entry] = await ServerHistory.FollowAsync(Settings.Address, null, null, ct);
         if (isFirstStart) capture.Partitions.OnFirstStart();
         capture.Waits.Clear();
@@ -144,16 +150,16 @@ internal sealed class PostgresSource(ConnectorContext context) : DatabaseSource<
         }
 
         await plan.CheckPublicationAsync(ct);
-        if (isFirstStart && verified.HasSlot) await Slot.DropOwnAsync(ct);
-        if (isFirstStart && ownership.HasSlot && !await Slot.TryCreateAsync(ct))
+        if (isFirstStart && verified.HasSlot) await _slot.DropOwnAsync(ct);
+        if (isFirstStart && ownership.HasSlot && !await _slot.TryCreateAsync(ct))
         {
             yield return (ownership with { HasSlot = false }).ToBatch();
-            throw Slot.OwnedByAnother();
+            throw _slot.OwnedByAnother();
         }
 
         // A new slot starts at its snapshot, if there is one, so that no outbox row is both streamed and read.
         if (!defersStart || (Settings.SnapshotsFirst && ownership.HasSlot)) yield break;
-        progress.Next = await Slot.StartAsync(ct);
+        progress.Next = await _slot.StartAsync(ct);
         yield return progress.TakeBatch();
     }
 }
