@@ -1,5 +1,6 @@
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Running;
+using ActorBroker.Samples.Connectors;
 
 namespace ActorBroker.Connect.Tests.Running;
 
@@ -36,16 +37,17 @@ public sealed class StateVersionTests(SharedHarness shared) : IClassFixture<Shar
     [Fact]
     public async Task A_connector_refuses_the_state_of_a_later_release_and_leaves_it_alone()
     {
+        await using var harness = await ConnectHarness.StartAsync(each => each.WithKind("numbers", context => new NumbersSource(context)));
         var connector = new ConnectorDescription("later", "numbers", ConnectHarness.Settings("topic=later", "count=5")) { Lineage = "a" };
-        var offsets = Harness.Catalog.PositionsOf(connector);
+        var offsets = harness.Catalog.PositionsOf(connector);
         await offsets.EnsureAsync(default);
-        await using var producer = Harness.Client.CreateProducer<string, string>();
+        await using var producer = harness.Client.CreateProducer<string, string>();
         await producer.SendAsync(new(offsets.Name, "next", "3") { Headers = [new(StateVersion.HeaderName, [.. "12"u8])] });
 
-        var stored = await Harness.Catalog.PutAsync(connector);
+        var stored = await harness.Catalog.PutAsync(connector);
 
-        var status = await Harness.StatusAsync(stored, each => each.State == ConnectorState.Failing);
+        var status = await harness.StatusAsync(stored, each => each.State == ConnectorState.Failing);
         Assert.Contains("have version 12, and this worker reads up to version 1: upgrade", status.Error, StringComparison.Ordinal);
-        Assert.Equal("3", (await Harness.Catalog.ReadPositionsAsync(stored, true))["next"]);
+        Assert.Equal("3", (await harness.Catalog.ReadPositionsAsync(stored, true))["next"]);
     }
 }
