@@ -43,7 +43,8 @@ internal static class ConnectorChecks
             { State: ConnectorState.Stalled, Lag.Waiting: { } waiting } =>
                 Report(ConnectorStalled, $"has written nothing for a minute: {waiting}") with { Remedy = "let that finish, or end it" },
             { State: ConnectorState.Stalled } => Report(ConnectorStalled, "has pending input, but has written nothing for a minute")
-                with { Remedy = "check its source and its target" },
+                with
+            { Remedy = "check its source and its target" },
             _ => null,
         };
 

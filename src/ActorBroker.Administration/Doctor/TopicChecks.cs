@@ -135,7 +135,8 @@ internal static class TopicChecks
             yield return TopicDefinitions.UnderReplicated.FindingOf(
                 topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
                 "topics", "describe", topic.Name)
-                with { Severity = isReassigning ? Advice : Warning };
+                with
+            { Severity = isReassigning ? Advice : Warning };
         }
 
         if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
