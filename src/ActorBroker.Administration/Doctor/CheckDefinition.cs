@@ -23,10 +23,23 @@ internal sealed record CheckDefinition(string Name, Severity Severity, string Pa
 
     /// <summary>A finding with this check's remedy. One whose remedy depends on the case is constructed with its own.</summary>
     public Finding FindingOf(string subject, string text, params IReadOnlyList<string> command) =>
-        new(this, subject, text, LeadIn, command);
+        new(this, subject, text, LeadInTo(command), command);
 
     /// <summary>A finding that no command ends, so it suggests another check.</summary>
     public Finding FindingOf(string subject, string text) => new(this, subject, text, $"{LeadIn}. Then check again", "doctor");
+
+    /// <summary>Whether a command of the runbook is this one, with placeholders in capitals.</summary>
+    private static bool IsTemplateOf(string template, IReadOnlyList<string> command) =>
+        template.Split(' ') is ["actorbroker", .. var words] && words.Length == command.Count
+        && words.Zip(command).All(pair => pair.First == pair.Second || pair.First.Any(char.IsAsciiLetterUpper));
+
+    /// <summary>The runbook spells the command out, which <c>doctor</c> would print twice.</summary>
+    private string LeadInTo(IReadOnlyList<string> command)
+    {
+        if (LeadIn.Split('`') is not [.. var before, var last, var after] || !IsTemplateOf(last, command)) return LeadIn;
+        var start = string.Join('`', before);
+        return $"{start}{(start.EndsWith(". ", StringComparison.Ordinal) ? "This" : "this")} command{after}";
+    }
 
     private static string Unwrapped(string text) =>
         string.Join("\n\n", text.ReplaceLineEndings("\n").Split("\n\n").Select(paragraph => paragraph.Replace('\n', ' ')));

@@ -42,9 +42,10 @@ internal static class ConnectorChecks
             { Lag.Alarm: { } alarm } => Report(ConnectorAlarm, $"reports: {alarm.TrimEnd('.')}") with { Remedy = "fix the cause" },
             { State: ConnectorState.Stalled, Lag.Waiting: { } waiting } =>
                 Report(ConnectorStalled, $"has written nothing for a minute: {waiting}") with { Remedy = "let that finish, or end it" },
-            { State: ConnectorState.Stalled } => Report(ConnectorStalled, "has pending input, but has written nothing for a minute")
-                with
-            { Remedy = "check its source and its target" },
+            { State: ConnectorState.Stalled } => Report(ConnectorStalled, "has pending input, but has written nothing for a minute") with
+            {
+                Remedy = "check its source and its target",
+            },
             _ => null,
         };
 

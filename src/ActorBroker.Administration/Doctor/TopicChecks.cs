@@ -132,11 +132,9 @@ internal static class TopicChecks
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return TopicDefinitions.UnderReplicated.FindingOf(
-                topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
-                "topics", "describe", topic.Name)
-                with
-            { Severity = isReassigning ? Advice : Warning };
+            var text = $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}";
+            var finding = TopicDefinitions.UnderReplicated.FindingOf(topic.Name, text, "topics", "describe", topic.Name);
+            yield return finding with { Severity = isReassigning ? Advice : Warning };
         }
 
         if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader

@@ -33,6 +33,15 @@ public sealed partial class RemedyCoverageTests
     }
 
     [Theory]
+    [InlineData("Run `actorbroker topics elect TOPIC`. It is quick.", "run this command. It is quick")]
+    [InlineData("Wait. `actorbroker topics elect TOPIC` ends it.", "wait. This command ends it")]
+    [InlineData("Run `actorbroker topics elect TOPIC --accept-loss`.", "run `actorbroker topics elect TOPIC --accept-loss`")]
+    [InlineData("Run `actorbroker topics repair TOPIC`.", "run `actorbroker topics repair TOPIC`")]
+    public void A_finding_does_not_spell_out_the_command_that_follows_it(string inRunbook, string inFinding) => Assert.Equal(
+        inFinding,
+        new CheckDefinition("check", Severity.Advice, "", "", inRunbook).FindingOf("orders", "", "topics", "elect", "orders").Remedy);
+
+    [Theory]
     [InlineData("a", "b", "")]
     [InlineData("a a", "", "b has no test of its remedy, and no reason")]
     [InlineData("a b c", "", "c has a test, but doctor has no such check")]
