@@ -119,7 +119,8 @@ internal static class TrashCommand
             context.Report(
                 $"purged {items.Length} {(items is [var first, ..] ? $"{first.Entry.Kind} " : "")}"
                     + (items.Length == 1 ? "entry" : "entries")
-                    + (topics.Length > 0 ? $" of {TextTable.Printable(topics)}" : ""),
+                    + (topics.Length > 0 ? $" of {TextTable.Printable(topics)}" : "")
+                    + (items is [] ? ": the topics that you may describe have none of this kind" : ""),
                 new() { ["purged"] = items.ToJson(item => item.Entry.EntryId) });
         });
     }

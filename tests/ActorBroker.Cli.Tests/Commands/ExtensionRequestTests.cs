@@ -4,7 +4,10 @@ using ActorBroker.Client;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
+using ActorBroker.Messages;
 using ActorBroker.Scrubbing;
+using ActorBroker.Storage;
+using ActorBroker.Storage.Disposal;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
@@ -68,6 +71,21 @@ public sealed class ExtensionRequestTests : IAsyncLifetime, IDisposable
         var executed = await Eventually.GetAsync(() => AuditOf("root", isAllowed: true), entries => entries.Length >= Changes().Length);
         Assert.Equal(Changes().Select(change => ($"{change.Request.Api}", change.What)), executed);
         Assert.Equal(Changes().Select(change => $"{change.Request.Api}"), AuditOf("ann", isAllowed: false).Select(entry => entry.Action));
+    }
+
+    [Theory]
+    [InlineData(AccessOperation.Alter, 1)]
+    [InlineData(AccessOperation.Describe, 0)]
+    public async Task The_alarm_of_a_topic_that_a_user_may_not_describe_is_shown_only_if_the_user_may_accept_it(
+        AccessOperation onCluster, int count)
+    {
+        NodeStorage.Of(_node.System).Disposal.SetAside.Add(SetAsideKind.Unchecked, "payments", "records were stored unchecked");
+        await _root.CreateAclsAsync([new(ResourceKind.Cluster, AccessRule.ClusterName, false, "User:ann", "*", onCluster, true)]);
+        using var ann = AdminOf("ann");
+
+        var metrics = await ann.DescribeMetricsAsync(new(_node.NodeId));
+
+        Assert.Equal(count, metrics!.Alarms.Count);
     }
 
     [Fact]

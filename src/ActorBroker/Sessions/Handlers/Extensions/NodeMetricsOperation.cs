@@ -35,8 +35,11 @@ internal sealed class NodeMetricsOperation(PendingRequest request) : ScatterGath
         (_metrics.DamageFound, _metrics.DamageRepaired) = (node.Storage.Damage.Found, node.Storage.Damage.Repaired);
         _metrics.RepairedBeforeCleanScrub = node.Storage.Damage.RepairedBeforeCleanScrub;
         _metrics.LastScrubMs = node.Scrubs.LastEndedMs;
-        _metrics.Alarms =
-            [.. NodeAlarms.Of(node.Metadata, node.Node, node.Storage).Where(alarm => TrashRequests.IsVisible(Request, alarm.Topic))];
+
+        // A user who may accept every alarm must not be told that none is open.
+        var mayAccept = Request.Authentication.Permissions.Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName);
+        var alarms = NodeAlarms.Of(node.Metadata, node.Node, node.Storage);
+        _metrics.Alarms = [.. alarms.Where(alarm => mayAccept || TrashRequests.IsVisible(Request, alarm.Topic))];
         AddNotices(node);
         AddCertificateNotice(node);
         AddMetadataNotice(node);
