@@ -58,7 +58,7 @@ public abstract class SinkConnector : Connector
     /// <summary>Release 1.0 stored no task count.</summary>
     internal sealed override void Migrate(StateEditor state, StateView old)
     {
-        if (!state.Has(SinkState.Tasks)) state[SinkState.IsOfFirstRelease] = true;
+        if (!old.IsEmpty && !state.Has(SinkState.Tasks)) state[SinkState.IsOfFirstRelease] = true;
     }
 }
 

@@ -33,11 +33,10 @@ internal sealed class ConnectorTransactions(
         await FenceAsync(_producer, ct);
         var records = await _positions.ReadAsync(waitsForTransactions: true, ct);
         State = new(records.ToImmutableDictionary(each => each.Key, each => each.Value.Value));
-        if (StateVersion.OldEntriesOf(records) is not { IsEmpty: false } old) return;
 
         // Only the changes are stored, because a sink's other tasks may be writing their entries.
         var migrated = new StateEditor(State.Texts.ToDictionary());
-        migrate(migrated, old);
+        migrate(migrated, StateVersion.OldEntriesOf(records));
         await StoreAsync([], [], migrated.ChangesSince(State), ct);
     }
 

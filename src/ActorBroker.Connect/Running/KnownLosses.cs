@@ -12,8 +12,8 @@ internal static partial class KnownLosses
 
     public static readonly StateEntry<string?> Stop = All[Loss.Stop];
 
-    /// <summary>By table, the operator's consent to the deletes that a scan has held back.</summary>
-    public static readonly StateFamily<bool> AcceptedDeletes = new("accepted deletes ", StateFormat.Flag);
+    /// <summary>By table, whether the operator has accepted the deletes that a scan holds back. Null if none are held.</summary>
+    public static readonly StateFamily<bool?> AcceptedDeletes = new("accepted deletes ", StateFormat.Answer);
 
     /// <summary>The unit of a lag that could not be measured, and is reported only for its alarm.</summary>
     public const string UnknownLag = "unknown";

@@ -121,11 +121,11 @@ internal sealed class FullScan(
 
         // Rows that were inserted while the deletes waited must not make those look harmless.
         var total = isHeld ? Math.Max(missing, Math.Min(rowsBefore, position.HeldOf)) : Math.Max(missing, rowsBefore);
-        var accepted = !isHeld && capture.Progress[consent] ? position.Held : 0;
+        var accepted = !isHeld && capture.Progress[consent] == true ? position.Held : 0;
         var excess = missing - accepted;
         if (excess < HeldDeletesMin || excess * 100 <= (total - accepted) * settings.DeletesMaxPercent)
         {
-            capture.Progress[alarm] = null;
+            if (isHeld) (capture.Progress[alarm], capture.Progress[consent]) = (null, null);
             return true;
         }
 

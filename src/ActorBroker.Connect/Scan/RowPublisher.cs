@@ -99,7 +99,7 @@ internal sealed class RowPublisher
         if (Table is not null && Position.Rows != Rows.Count) Position = Position with { Rows = Rows.Count };
         if (Position == _stored) return;
         _capture.Progress[ScanPosition.All[_name]] = _stored = Position;
-        if (Position.Held == 0) _capture.Progress[KnownLosses.AcceptedDeletes[_name]] = false;
+        if (Position.Held == 0) _capture.Progress[KnownLosses.AcceptedDeletes[_name]] = null;
     }
 
     private ChangeOrigin OriginOf(bool isSnapshot) => new(0, 0, isSnapshot ? null : 0, _capture.Clock.GetUtcNow().ToUnixTimeMilliseconds());

@@ -45,12 +45,13 @@ internal sealed class ScanSource(ConnectorContext context, IReadOnlyDictionary<s
         }
     }
 
-    /// <summary>Earlier releases stored the consent to held deletes only by ending their alarm.</summary>
+    /// <summary>Release 1.5.0 accepts held deletes only by ending their alarm. Its tool also does that to the holds of this one.</summary>
     internal override void Migrate(StateEditor state, StateView old)
     {
-        foreach (var (table, _) in old.EntriesOf(ScanPosition.All).Where(each => each.Value.Held > 0))
+        foreach (var (table, _) in state.EntriesOf(ScanPosition.All).Where(each => each.Value.Held > 0))
         {
-            state[KnownLosses.AcceptedDeletes[table]] = !state.Has(KnownLosses.Of(LossCause.Deletes, table));
+            var isOpen = old.Has(ScanPosition.All[table]) || state[KnownLosses.AcceptedDeletes[table]] == false;
+            if (isOpen) state[KnownLosses.AcceptedDeletes[table]] = !state.Has(KnownLosses.Of(LossCause.Deletes, table));
         }
     }
 

@@ -29,7 +29,7 @@ public sealed class StateVersionTests(SharedHarness shared) : IClassFixture<Shar
             await using var log = new ConnectorTransactions(
                 new(Harness.Client, Harness.Catalog, Harness.Options, meter), connector,
                 new(Harness.Context(connector.Name).Settings, connector.Name, isSink: false), _ => { });
-            await log.TakeOverAsync((state, old) => state[count] = old[count] * 1000, default);
+            await log.TakeOverAsync((state, old) => state[count] = old[count] * 1000 ?? state[count], default);
             return log.State[count];
         }
     }

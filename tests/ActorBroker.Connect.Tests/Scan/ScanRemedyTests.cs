@@ -140,7 +140,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     }
 
     [Fact]
-    public async Task An_alarm_that_is_gone_is_no_consent_to_a_mass_delete()
+    public async Task The_last_release_accepts_a_mass_delete_by_ending_its_alarm()
     {
         await FillAsync(40);
         await CreateAsync("tables=items");
@@ -150,6 +150,24 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         await Scan.Operator.RunAsync("pause");
 
         await Scan.DeleteOffsetAsync("alarm deletes items");
+        await Scan.Operator.RunAsync("resume");
+
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task The_count_of_a_hold_that_has_ended_is_no_consent_to_a_mass_delete()
+    {
+        await FillAsync(40);
+        await CreateAsync("tables=items");
+        await Scan.ScanAsync("items");
+        await ChangeAsync("DELETE FROM items");
+        await Scan.Operator.ExpectAsync("items lacks 40");
+        await Scan.Operator.RunAsync("pause");
+
+        // What a scan leaves if it has found the rows again, and is interrupted before its end.
+        await Scan.DeleteOffsetAsync("alarm deletes items");
+        await Scan.DeleteOffsetAsync("accepted deletes items");
         await Scan.Operator.RunAsync("resume");
         await Scan.ScanAsync("items");
 
