@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Capture;
 internal sealed class LostPartitions(ChangeCapture capture)
 {
     /// <summary>By table, whether its copy may have rows of dropped partitions.</summary>
-    private static readonly StateFamily<bool?> HasHistory = new("has-history ", StateFormat.Answer);
+    private static readonly StateFamily<bool?> HasHistory = new("has-history ", StateFormat.OptionalFlag);
 
     private static readonly StateEntry<bool?> AllTables = HasHistory["*"];
     private readonly SourceProgress _progress = capture.Progress;

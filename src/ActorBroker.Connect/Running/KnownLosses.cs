@@ -13,7 +13,7 @@ internal static partial class KnownLosses
     public static readonly StateEntry<string?> Stop = All[Loss.Stop];
 
     /// <summary>By table, whether the operator has accepted the deletes that a scan holds back. Null if none are held.</summary>
-    public static readonly StateFamily<bool?> AcceptedDeletes = new("accepted deletes ", StateFormat.Answer);
+    public static readonly StateFamily<bool?> AcceptedDeletes = new("accepted deletes ", StateFormat.OptionalFlag);
 
     /// <summary>The unit of a lag that could not be measured, and is reported only for its alarm.</summary>
     public const string UnknownLag = "unknown";

@@ -13,8 +13,8 @@ internal static class StateFormat
     public static readonly StateFormat<bool> Flag = FlagOf("true");
 
     /// <summary>Unlike a flag, it stores false too.</summary>
-    public static readonly StateFormat<bool?> Answer =
-        new(text => text is null ? null : bool.Parse(text), answer => answer?.ToString().ToLowerInvariant());
+    public static readonly StateFormat<bool?> OptionalFlag =
+        new(text => text is null ? null : bool.Parse(text), flag => flag?.ToString().ToLowerInvariant());
 
     public static readonly StateFormat<long?> Number = new(
         text => text is null ? null : long.Parse(text, CultureInfo.InvariantCulture),
