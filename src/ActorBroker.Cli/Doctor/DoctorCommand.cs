@@ -18,7 +18,7 @@ internal static class DoctorCommand
         var strict = OptionFactory.Flag("--strict", "Exit code 1 for warnings, too.");
         var all = OptionFactory.Flag("--all", $"Show all findings, not only {FindingsPerKindMax} of each kind.");
         var explain = OptionFactory.Text("--explain", "Only show what a check or a Prometheus alert means, and its remedy.", "NAME");
-        return new Command("doctor", "Check the cluster and suggest fixes. Changes nothing; exit code 1 if there is a problem.")
+        return new Command("doctor", "Check the cluster and suggest fixes. Changes nothing; exit code 1 for a problem or a missed check.")
         {
             strict,
             all,
@@ -37,7 +37,9 @@ internal static class DoctorCommand
             if (context.IsJson) WriteJson(context, findings);
             else WriteText(context, sample, findings, context.Get(all) ? int.MaxValue : FindingsPerKindMax);
             var worst = context.Get(strict) ? Severity.Warning : Severity.Problem;
-            context.ExitCode = findings.Any(finding => finding.Severity <= worst) ? CommandLine.Failed : CommandLine.Ok;
+            var isComplete = findings.All(finding => finding.Check != Diagnosis.NotChecked);
+            var isHealthy = findings.All(finding => finding.Severity > worst);
+            context.ExitCode = isComplete && isHealthy ? CommandLine.Ok : CommandLine.Failed;
         });
     }
 

@@ -63,7 +63,10 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains("online", (await RunAsync(reader, "", "cluster", "nodes")).Ok().Output, StringComparison.Ordinal);
         var connectors = (await RunAsync(reader, "", "connect", "status")).FailedWith(1);
         Assert.Contains("Alter on the cluster", connectors.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("error: ", (await RunAsync(reader, "", "doctor")).Error, StringComparison.Ordinal);
+        var doctor = await RunAsync(reader, "", "doctor");
+        Assert.DoesNotContain("error: ", doctor.Error, StringComparison.Ordinal);
+        Assert.Matches(@": 0 problems, .* not made$", doctor.Lines[^1]);
+        Assert.Equal(1, doctor.ExitCode);
         (await RunAsync(administrator, "", "acls", "allow", "shop", "read", "--topic", "orders")).Ok();
         Assert.Equal("1", (await RunAsync(shop, "", "consume", "orders")).Ok().Output.Trim());
         Assert.Equal(2, (await RunAsync(administrator, "", "acls", "list", "--user", "shop", "--json")).Ok().Json.Count);
