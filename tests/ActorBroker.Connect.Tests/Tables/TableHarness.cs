@@ -14,7 +14,8 @@ internal static class TableHarness
             topic, partitions, Configs: ConnectHarness.Settings(["table.enable=true", "table.commit.interval.ms=100", .. settings])));
 
     public static async Task<ConnectorDescription> TableOfAsync(this ConnectHarness harness, string topic) => (await Eventually.GetAsync(
-        async () => (await harness.Catalog.ListAsync()).Values.FirstOrDefault(each => each.Settings.GetValueOrDefault("topic") == topic),
+        async () => (await harness.Catalog.ListAsync()).Values
+            .FirstOrDefault(each => each.Kind == TableNames.Kind && each.Settings.GetValueOrDefault("topic") == topic),
         found => found is not null, ConnectHarness.TimeLimit))!;
 
     /// <summary>Waits until the entry <paramref name="name"/> in the table connector's stored offsets equals <paramref name="value"/>, and
