@@ -114,11 +114,12 @@ public sealed class ShareDefaultsTests : IAsyncLifetime
         Assert.Equal("-1", (await Admin.DescribeConfigsAsync(topic)).Single(setting => setting.Name == "retention.ms").Value);
         var letter = await Admin.ReadDeadLettersAsync(topic).SingleAsync();
         await Admin.DeleteRecordsAsync(new(Jobs, 0), new Offset(1));
+        var beforeReplayMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();    // the client's clock, which the node's may have overtaken
         await Admin.ReplayDeadLetterAsync(letter with { TimestampMs = 1 });
 
         var again = await NextAsync(consumer);
         Assert.Equal(("job", 1), (again.Value, again.DeliveryCount));
-        Assert.True(again.Record.TimestampMs >= letter.TimestampMs);
+        Assert.InRange(again.Record.TimestampMs, beforeReplayMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
     }
 
     [Fact]
