@@ -5,7 +5,12 @@ namespace ActorBroker.Connect.Files;
 
 /// <param name="IsSelected">Whether the settings select the name. Other files are read only if a selected file was renamed to them.</param>
 /// <param name="IsRotated">Whether the writer has moved on to a newer file.</param>
-internal sealed record ListedFile(string Path, long Length, DateTime Written, bool IsSelected, bool IsRotated);
+internal sealed record ListedFile(string Path, FileVersion Version, bool IsSelected, bool IsRotated)
+{
+    public long Length => Version.Length;
+
+    public DateTime Written => Version.Written;
+}
 
 /// <summary>Lists the files that the settings select.</summary>
 internal sealed partial class FileSelection(ConnectorSettings settings)
@@ -47,7 +52,8 @@ internal sealed partial class FileSelection(ConnectorSettings settings)
 
             var isNumbered = Rotation().Match(entry.Name) is { Success: true } number && !number.Groups["ending"].Success;
             var isSelected = Matches(entry.Name) || (isNumbered && Matches(OriginalOf(entry.Name)));
-            files.Add(new(settings.AllowedPath(entry.FullName), file.Length, file.LastWriteTimeUtc, isSelected, isNumbered || !isSelected));
+            var version = new FileVersion(FileIds.Of(file), file.Length, file.LastWriteTimeUtc);
+            files.Add(new(settings.AllowedPath(entry.FullName), version, isSelected, isNumbered || !isSelected));
         }
 
         return [.. files.OrderByDescending(file => file.IsRotated).ThenBy(file => file.Written)

@@ -6,8 +6,6 @@ namespace ActorBroker.Connect.Files;
 /// <summary>Tails files that grow and are rotated. Its source offsets are a <see cref="FileCheckpoint"/> for each path.</summary>
 internal sealed class FileSource(ConnectorContext context) : BuiltInSource
 {
-    /// <summary>Two writes within this interval may give a file the same modification time.</summary>
-    private static readonly TimeSpan TimestampGranularity = TimeSpan.FromSeconds(3);
     private readonly FileSelection _selection = new(context.Settings);
     private readonly LineReader _reader = new(context.Settings);
     private readonly string _lastLine = context.Settings.Choice("last-line", "auto", "take", "wait");
@@ -22,10 +20,10 @@ internal sealed class FileSource(ConnectorContext context) : BuiltInSource
         for (var isFirst = true; ; isFirst = false)
         {
             ct.ThrowIfCancellationRequested();
-            var (scan, batch) = (new FolderScan(_selection, checkpoints), new SourceBatch());
+            var (scan, batch) = (Scan(checkpoints), new SourceBatch());
 
             // A scan during a rotation may miss a file or mistake it for a new one, so a change counts only when two scans agree.
-            if (scan.HasSameCheckpoints(checkpoints) || new FolderScan(_selection, checkpoints).HasSameCheckpoints(scan.Checkpoints))
+            if (scan.HasSameCheckpoints(checkpoints) || Scan(checkpoints).HasSameCheckpoints(scan.Checkpoints))
             {
                 Fill(batch, scan);
                 foreach (var gone in checkpoints.Keys.Except(scan.Checkpoints.Keys)) batch.Changes[FileCheckpoint.All[gone]] = null;
@@ -44,7 +42,7 @@ internal sealed class FileSource(ConnectorContext context) : BuiltInSource
 
     protected override Task<ConnectorLag?> MeasureAsync(StateView positions, CancellationToken ct)
     {
-        var scan = new FolderScan(_selection, CheckpointsOf(positions));
+        var scan = new FolderScan(_selection, CheckpointsOf(positions), now: null);
         var bytes = scan.Files.Sum(
             file => scan.Checkpoints.TryGetValue(file.Path, out var checkpoint) ? Math.Max(0, file.Length - checkpoint.Offset) : 0);
         var isMissing = !scan.Files.Any(file => file.IsSelected) && !Directory.Exists(_selection.From);
@@ -53,6 +51,9 @@ internal sealed class FileSource(ConnectorContext context) : BuiltInSource
 
     private static Dictionary<string, FileCheckpoint> CheckpointsOf(StateView state) =>
         state.KeysOf(FileCheckpoint.All).ToDictionary(path => path, path => state[FileCheckpoint.All[path]]!);
+
+    private FolderScan Scan(Dictionary<string, FileCheckpoint> checkpoints) =>
+        new(_selection, checkpoints, context.Clock.GetUtcNow().UtcDateTime);
 
     private void Fill(SourceBatch batch, FolderScan scan)
     {
@@ -77,7 +78,7 @@ internal sealed class FileSource(ConnectorContext context) : BuiltInSource
                 scan.Checkpoints[listed.Path] = checkpoint = after;
             }
 
-            if (age >= TimestampGranularity) scan.Checkpoints[listed.Path] = checkpoint with { Written = listed.Written };
+            if (age >= ReadContent.TimestampGranularity) scan.Checkpoints[listed.Path] = checkpoint with { Written = listed.Written };
         }
     }
 }

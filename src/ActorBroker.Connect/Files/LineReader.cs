@@ -29,9 +29,13 @@ internal sealed class LineReader(ConnectorSettings settings)
         {
             if (LayoutOf(file, checkpoint, finalLength, isIdle) is not { } layout) return checkpoint;
             var from = Math.Max(layout.First, checkpoint.Offset - (checkpoint.Offset % layout.Encoding.Width));
-            var bytes = file.Read(from, _options.LineMax + ByteSizes.MiB);
+            var tailBytes = (int)(from - checkpoint.TailStart());
+            var read = file.Read(checkpoint.TailStart(), tailBytes + _options.LineMax + ByteSizes.MiB);
+            if (read.Length < Math.Max(tailBytes, checkpoint.Offset - checkpoint.TailStart())) return null;
+            var bytes = read[tailBytes..];
             var piece = new TextRecords(layout, bytes, checkpoint.IsSkipping, from + bytes.Length == finalLength);
-            var after = checkpoint.At(file, from + piece.Length) with { IsSkipping = piece.IsSkipping };
+            if (from + piece.Length < checkpoint.Offset) return checkpoint;
+            var after = checkpoint.After(file, read[..(tailBytes + piece.Length)]) with { IsSkipping = piece.IsSkipping };
 
             // Checked last: the file may have been truncated while it was read.
             if (!checkpoint.Matches(file)) return null;

@@ -10,6 +10,11 @@ internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
 
     public long Length => RandomAccess.GetLength(handle);
 
+    /// <summary>The length is read before the time, or an append in between would later look like a change without growth.</summary>
+    public FileVersion Version => new(FileIds.Of(handle), Length, File.GetLastWriteTimeUtc(handle));
+
+    public static string HashOf(ReadOnlySpan<byte> sample) => Convert.ToHexStringLower(SHA256.HashData(sample), 0, 8);
+
     /// <returns>Null if the file does not exist.</returns>
     public static OpenFile? At(string path)
     {
@@ -36,8 +41,7 @@ internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
     }
 
     /// <summary>Hashes the last <see cref="SampleBytes"/> bytes before an offset.</summary>
-    public string HashBefore(long end) =>
-        Convert.ToHexStringLower(SHA256.HashData(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes))), 0, 8);
+    public string HashBefore(long end) => HashOf(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes)));
 
     public void Dispose() => handle.Dispose();
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Tests.Files;
 
@@ -134,6 +135,90 @@ public sealed class FileSourceTests : IDisposable
         Assert.Equal(["after"], await source.NextAsync());
     }
 
+    [Theory]
+    [InlineData(1000, true, 1)]
+    [InlineData(1000, false, 1)]
+    [InlineData(15_000, true, 1)]
+    [InlineData(15_000, true, 0)]
+    [InlineData(15_000, false, 0)]
+    public async Task A_replaced_export_delivers_its_changed_row(int rows, bool isRenamed, int added)
+    {
+        var source = Source("stock.csv");
+        Append("stock.csv", Stock(rows));
+        Assert.Equal(rows, (await source.NextAsync()).Count);
+
+        if (!isRenamed) File.WriteAllText(PathOf("stock.csv"), "");
+        Append(isRenamed ? "stock.tmp" : "stock.csv", Stock(rows + added, soldOut: 500));
+        if (isRenamed) File.Move(PathOf("stock.tmp"), PathOf("stock.csv"), overwrite: true);
+
+        var read = await source.NextAsync();
+        Assert.Equal(rows + added, read.Count);
+        Assert.Equal("""{"id":"article-00000500","count":"0"}""", read[500]);
+        Assert.Empty(await source.NextAsync());
+    }
+
+    [Fact]
+    public async Task A_replaced_export_with_the_same_rows_delivers_only_the_new_one()
+    {
+        var source = Source("stock.csv");
+        Append("stock.csv", Stock(15_000));
+        await source.NextAsync();
+        Append("stock.tmp", Stock(15_001));
+        File.Move(PathOf("stock.tmp"), PathOf("stock.csv"), overwrite: true);
+        Assert.Single(await source.NextAsync());
+    }
+
+    [Fact]
+    public async Task A_large_file_that_grows_is_compared_with_what_was_read_only_now_and_then()
+    {
+        var clock = new StillClock();
+        var source = new SourceDriver("files", new() { Folders = [_folder.Path], Clock = clock }, "from=stock.csv", "topic=lines");
+        Append("stock.csv", Stock(15_000));
+        await source.NextAsync();
+
+        File.WriteAllText(PathOf("stock.csv"), "");
+        Append("stock.csv", Stock(15_001, soldOut: 500));
+        Assert.Single(await source.NextAsync());
+        Assert.Empty(await source.NextAsync());
+
+        clock.Now += TimeSpan.FromSeconds(5);
+        Assert.Equal("""{"id":"article-00000500","count":"0"}""", (await source.NextAsync())[500]);
+    }
+
+    [Theory]
+    [InlineData("monday.csv", "tuesday.csv", 501)]
+    [InlineData("stock-1.csv", "stock-2.csv", 501)]
+    [InlineData("stock.csv", "stock-2.csv", 400)]
+    public async Task A_new_file_that_begins_like_a_removed_one_is_read_whole(string removed, string added, int rows)
+    {
+        var source = Source("*.csv");
+        Append(removed, Stock(500));
+        await source.NextAsync();
+        Append(added, Stock(rows));
+        File.Delete(PathOf(removed));
+        Assert.Equal(rows, (await source.NextAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_without_a_hash_of_the_content_continues_and_gains_one()
+    {
+        var source = Source("stock.csv");
+        Append("stock.csv", Stock(1000));
+        await source.NextAsync();
+        var (path, text) = source.Positions.Single();
+        var stored = JsonNode.Parse(text)!.AsObject();
+        Assert.True(stored.Remove("content"));
+
+        // The last release reads the member "content" as this one reads any other.
+        stored["unknown"] = new JsonObject { ["hash"] = 1 };
+        source.Positions[path] = stored.ToJsonString();
+        Assert.Empty(await source.NextAsync());
+
+        File.WriteAllText(PathOf("stock.csv"), "");
+        Append("stock.csv", Stock(1000, soldOut: 500));
+        Assert.Equal(1000, (await source.NextAsync()).Count);
+    }
+
     [Fact]
     public async Task Missing_or_forbidden_path_is_reported()
     {
@@ -156,6 +241,9 @@ public sealed class FileSourceTests : IDisposable
             (await harness.ReadAsync("users", 21_001)).Select(record => record.Key));
     }
 
+    private static string Stock(int rows, int soldOut = -1) =>
+        $"id,count\n{string.Concat(Enumerable.Range(0, rows).Select(id => $"article-{id:D8},{(id == soldOut ? 0 : 5)}\n"))}";
+
     private SourceDriver Source(string from, params string[] settings) =>
         new("files", new() { Folders = [_folder.Path] }, [$"from={from}", "topic=lines", .. settings]);
 
@@ -166,5 +254,12 @@ public sealed class FileSourceTests : IDisposable
     {
         File.AppendAllText(PathOf(name), text);
         File.SetLastWriteTimeUtc(PathOf(name), _written = _written.AddSeconds(1));
+    }
+
+    private sealed class StillClock : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; } = DateTimeOffset.UtcNow;
+
+        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

@@ -9,7 +9,11 @@ internal static class HeldFormat
     /// property has its stored name. The samples leave these unset, so the golden bytes still show that they are omitted.</summary>
     private static readonly string[] WrittenAfterFinalization = [];
 
+    /// <summary>JSON properties that are written at once, because the held release skips them, and drops them when it writes.</summary>
+    private static readonly string[] SkippedByHeldRelease = ["FileCheckpoint.content"];
+
     public static bool Includes(Type type) => !WrittenAfterFinalization.Contains(type.Name);
 
-    public static bool Includes(Type type, string member) => !WrittenAfterFinalization.Contains($"{type.Name}.{member}");
+    public static bool Includes(Type type, string member) =>
+        !WrittenAfterFinalization.Concat(SkippedByHeldRelease).Contains($"{type.Name}.{member}");
 }
