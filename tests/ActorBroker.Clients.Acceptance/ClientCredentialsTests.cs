@@ -63,7 +63,9 @@ public sealed class ClientCredentialsTests : IDisposable
         const int Lifetimes = 3, LifetimeSeconds = 10;
         await using var provider = await StartProviderAsync(new() { LifetimeSeconds = LifetimeSeconds });
         await using var source = await StartNodeAsync(provider);
-        await using var target = await NodeProcess.StartAsync();
+        using var secrets = new TemporaryFolder();
+        await File.WriteAllTextAsync(Path.Combine(secrets.Path, "oauth"), OidcProvider.Secret);
+        await using var target = await NodeProcess.StartAsync($"actorbroker.connect.secrets-folder={secrets.Path}");
         using var host = HostOf(provider, source);
         var client = host.Services.GetRequiredService<BrokerClient>();
         var schemas = host.Services.GetRequiredService<SchemaRegistryClient>();
@@ -71,11 +73,12 @@ public sealed class ClientCredentialsTests : IDisposable
         await using var producer = client.CreateProducer<string, long>(new() { ValueSerializer = schemas.Avro<long>() });
         await producer.SendAsync(new(Topic, "k", 0));
         string[] from = ["--from", source.Broker, "--source-config", FileOf(SettingsOf(provider))];
+        string[] secret = ["--set", $"{OAuth}.client.secret={{file:oauth}}"];
 
         await RunAsync(0, target, ["migrate", "plan", .. from]);
-        await RunAsync(0, target, ["migrate", "start", .. from, "--set", "interval=1s"]);
+        await RunAsync(0, target, ["migrate", "start", .. from, "--set", "interval=1s", .. secret]);
         await RunAsync(0, target, ["connect", "mirror", "--from", source.Broker, "--set", "route=copy.{topic}",
-            .. SettingsOf(provider).SelectMany(each => new[] { "--set", $"{each.Key}={each.Value}" })]);
+            .. SettingsOf(provider).SelectMany(each => new[] { "--set", $"{each.Key}={each.Value}" }), .. secret]);
         var (sent, tokens, began) = (1, provider.TokensIssued, DateTime.UtcNow);
         await Eventually.TrueAsync(async () =>
         {

@@ -47,7 +47,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         {
             try
             {
-                await DiscardAsync(stored);
+                await DeleteAsync(stored);
             }
             catch (CliException cleanup)
             {
@@ -87,11 +87,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
 
     public async Task DeleteAsync(ConnectorDescription connector)
     {
-        if (connector.Settings.Any(LiteralSecrets.IsIn))
-        {
-            await SecretExpiry.ArrangeAsync(context.Admin, catalog.Descriptions, context.Cancellation);
-        }
-
+        await SecretExpiry.ArrangeAsync(context, catalog, connector);
         var stored = await catalog.PutAsync(connector with { Goal = ConnectorGoal.Delete }, context.Cancellation);
         ConnectorStatus? status = null;
         var isGone = false;
@@ -116,7 +112,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     {
         if (!await TryPauseAsync(connector))
         {
-            await catalog.PutAsync(old, context.Cancellation);
+            await catalog.PutBackAsync(old, context.Cancellation);
             throw new CliException($"connector {old.Name} keeps its known losses, because it has not paused within "
                 + $"{context.Admin.Options.RequestTimeout.TotalSeconds:0} s: check that its worker runs, or raise --timeout");
         }
@@ -135,7 +131,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             await EndLossesAsync(old, old, [Loss.Stop]);
         }
 
-        await catalog.PutAsync(old, context.Cancellation);
+        await catalog.PutBackAsync(old, context.Cancellation);
     }
 
     private async Task<LossCopies> CopiesOfAsync(ConnectorDescription connector) => new(await context.ClientAsync(), catalog, connector);
@@ -148,25 +144,6 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         return isPaused;
     }
 
-    /// <summary>Deletes a connector that failed to start. Its settings may hold a secret, so they are stored again only if the worker needs
-    /// them to clean up at the source.</summary>
-    private async Task DiscardAsync(ConnectorDescription connector)
-    {
-        var resources = new SourceResources(await context.ClientAsync(), catalog, connector);
-        if ((await resources.ReadWithOffsetsAsync(context.Cancellation)).IsEmpty)
-        {
-            var bare = await catalog.PutAsync(
-                connector with { Goal = ConnectorGoal.Delete, Settings = new Dictionary<string, string>() }, context.Cancellation);
-            var isGone = false;
-
-            // This fails if a retry of the connector has created something since the check.
-            await WaitAsync(async () => (isGone = await TryFindAsync(bare.Name) is null) || (await StatusAsync(bare))?.Failures > 0);
-            if (isGone) return;
-        }
-
-        await DeleteAsync(connector);
-    }
-
     private async Task<ConnectorDescription> WithSettingsAsync(ConnectorDescription connector, ConnectorDescription? old)
     {
         var settings = connector.Settings.ToDictionary();
@@ -176,15 +153,10 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             else settings[name] = value;
         }
 
-        if (!settings.Concat(old?.Settings ?? settings).Any(LiteralSecrets.IsIn)) return connector with { Settings = settings };
-        var expiry = await SecretExpiry.ArrangeAsync(context.Admin, catalog.Descriptions, context.Cancellation);
-        foreach (var (name, _) in settings.Where(each => old?.Settings.Contains(each) != true && LiteralSecrets.IsIn(each)))
-        {
-            context.Io.Error.WriteLine($"warning: the secret in {name} is stored in a topic as it is, and {expiry}; "
-                + "{env:CONNECT_NAME} or {file:NAME} would leave it with the workers");
-        }
-
-        return connector with { Settings = settings };
+        connector = connector with { Settings = settings };
+        if (LiteralSecrets.ProblemWith(connector, old) is { } problem) throw new CliException(problem);
+        if (old is not null) await SecretExpiry.ArrangeAsync(context, catalog, old);
+        return connector;
     }
 
     /// <returns>The stored description, and the error if the connector fails. Success is printed.</returns>

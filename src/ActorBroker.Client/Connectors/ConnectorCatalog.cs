@@ -79,8 +79,21 @@ public sealed class ConnectorCatalog
 
     /// <summary>Creates or updates a connector. Its worker always restarts it.</summary>
     /// <returns>The stored description.</returns>
-    /// <exception cref="ArgumentException">The connector name is invalid.</exception>
+    /// <exception cref="ArgumentException">The connector name is invalid, or a new or changed setting has a secret instead of a reference
+    /// such as <c>{env:CONNECT_PASSWORD}</c>.</exception>
     public async Task<ConnectorDescription> PutAsync(ConnectorDescription connector, CancellationToken ct = default)
+    {
+        if (connector.Settings.Any(LiteralSecrets.IsIn))
+        {
+            var stored = (await ListAsync(ct: ct).ConfigureAwait(false)).GetValueOrDefault(connector.Name);
+            if (LiteralSecrets.ProblemWith(connector, stored) is { } problem) throw new ArgumentException(problem);
+        }
+
+        return await PutBackAsync(connector, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores settings that were stored before, also if they have a secret from an earlier release.</summary>
+    internal async Task<ConnectorDescription> PutBackAsync(ConnectorDescription connector, CancellationToken ct)
     {
         var revision = ClientSetup.Of(_client.System).NewId().ToString("N")[..8];
 

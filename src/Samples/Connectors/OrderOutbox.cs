@@ -50,7 +50,11 @@ internal static class OrderOutbox
         consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.At(end.Value))));
 
         var catalog = new ConnectorCatalog(client);
-        var settings = new Dictionary<string, string> { ["from"] = address, ["outbox"] = "sample.outbox" };
+
+        // Settings are stored in a topic, so the worker takes the password from its own environment.
+        var from = new NpgsqlConnectionStringBuilder(address);
+        if (from.Password is not null) from.Password = "{env:CONNECT_PASSWORD}";
+        var settings = new Dictionary<string, string> { ["from"] = from.ConnectionString, ["outbox"] = "sample.outbox" };
         var connector = await catalog.PutAsync(new("outbox-sample", "postgres", settings), ct);
         try
         {

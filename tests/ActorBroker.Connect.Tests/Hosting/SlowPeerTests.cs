@@ -43,7 +43,10 @@ public sealed class SlowPeerTests
         await harness.CreateAsync("mirror", "mirror", $"from={kafka.Address}");
         await Task.WhenAll(new[] { poll, webhook, search, cdc, sql, kafka }.Select(server => server.BeginResponsesAsync()));
         string[] lake =
-            ["to=s3://lake", $"endpoint=http://{s3.Address}", "region=us-east-1", "access-key=id", "secret-key=key", "topics=orders"];
+        [
+            "to=s3://lake", $"endpoint=http://{s3.Address}", "region=us-east-1", "access-key=id", "topics=orders",
+            $"secret-key={TestSecrets.ReferenceTo("key")}",
+        ];
         await Task.WhenAll(Enumerable.Range(0, PoolThreads).Select(number => harness.CreateAsync($"lake-{number}", "lake", lake)));
         await s3.BeginResponsesAsync(PoolThreads);
 

@@ -24,7 +24,8 @@ public sealed class WebhookSinkTests(SharedHarness shared) : IClassFixture<Share
         await using var server = await WebServer.StartAsync(
             received => failures.TryDequeue(out var failure) ? failure : new(received.Body == "bad" ? 422 : 204));
         await _harness.ProduceAsync("orders", ("ä b", "first"), (null, "bad"), ("gone", null));
-        await _harness.CreateAsync("hook", "http", "topics=orders", $"to={server.Address}", $"secret={Secret}", "retry-pause=1ms");
+        await _harness.CreateAsync(
+            "hook", "http", "topics=orders", $"to={server.Address}", $"secret={TestSecrets.ReferenceTo(Secret)}", "retry-pause=1ms");
 
         Assert.Equal("bad", Assert.Single(await _harness.ReadAsync("hook-dead-letters", 1)).Value);
         var received = await Eventually.GetAsync(server.Requests.ToArray, all => all[^1].Headers.ContainsKey("record-tombstone"));
@@ -45,7 +46,8 @@ public sealed class WebhookSinkTests(SharedHarness shared) : IClassFixture<Share
         await using var server = await WebServer.StartAsync(received => new(401, received.Headers["Authorization"]));
         await _harness.ProduceAsync("bills", ("1", "{}"));
         var hook = await _harness.CreateAsync(
-            "locked", "http", "topics=bills", $"to={server.Address}/token-in-path", "user=ada", "password=open-sesame");
+            "locked", "http", "topics=bills", $"to={server.Address}/token-in-path", "user=ada",
+            $"password={TestSecrets.ReferenceTo("open-sesame")}");
         Assert.Equal(
             $"{server.Address} answers 401 (see the settings user, password and headers.NAME) Basic ***", await _harness.ErrorAsync(hook));
         await _harness.PauseAsync(hook);

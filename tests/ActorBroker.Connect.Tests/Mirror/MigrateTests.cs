@@ -95,7 +95,10 @@ public sealed class MigrateTests
             (await CliRun.OfAsync("topics", "create", "orders", "--partitions", "1", "-b", primary.Bootstrap, "-F", client)).Ok();
             (await CliRun.WithInputAsync("a\nb\n", "produce", "orders", "-b", primary.Bootstrap, "-F", client)).Ok();
             (await MigrateAsync(targetCluster, "plan", "--from", primary.Bootstrap, "--source-config", client)).Ok();
-            (await MigrateAsync(targetCluster, "start", "--from", primary.Bootstrap, "--source-config", client)).Ok();
+            string[] start = ["start", "--from", primary.Bootstrap, "--source-config", client];
+            Assert.Contains("sasl.password of connector link has a secret", (await MigrateAsync(targetCluster, start)).FailedWith(1).Error);
+            var password = File.ReadLines(client).Single(line => line.StartsWith("sasl.password=", StringComparison.Ordinal));
+            (await MigrateAsync(targetCluster, [.. start, "--set", TestSecrets.Referenced(password)])).Ok();
             Assert.Contains("--source-config", (await MigrateAsync(targetCluster, "promote")).FailedWith(2).Error);
         }
 

@@ -18,7 +18,7 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
             SET GLOBAL binlog_row_metadata = MINIMAL
             """);
         File.Copy(capture.Server.CertificateFile, $"{capture.Connect.Folder}/{kind}.pem");
-        var from = $"Host=127.0.0.1;Port={capture.Server.Port};Username={capture.Name};Password=secret;"
+        var from = $"Host=127.0.0.1;Port={capture.Server.Port};Username={capture.Name};Password={TestSecrets.ReferenceTo("secret")};"
             + $"SSL Mode=VerifyFull;SSL CA={kind}.pem";
 
         await FixAsync(

@@ -1,6 +1,6 @@
-using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Tests.Running;
 
@@ -17,6 +17,12 @@ public sealed class StoredSecretTests
     [InlineData(true, "redis://pw@cache")]
     [InlineData(true, "redis:/me:pw@cache")]
     [InlineData(true, "me:pw@cache:6379")]
+    [InlineData(true, "AccountName=a;AccountKey=a2V5")]
+    [InlineData(true, "https://api/items?api_key=abc&user={env:CONNECT_USER}")]
+    [InlineData(true, "https://api/items?token=abc")]
+    [InlineData(false, "https://api/items?page_token=abc&api_key={env:CONNECT_KEY}")]
+    [InlineData(false, "Host=db;Password=;Username=me")]
+    [InlineData(false, "sqlite:me@home.db")]
     [InlineData(false, "mariadb:Host=db;Username=me@x;Password={env:CONNECT_PASSWORD}")]
     [InlineData(false, "redis://me:{env:CONNECT_PASSWORD}@cache:6379/0")]
     [InlineData(false, "redis://{file:password}@cache")]
@@ -25,48 +31,87 @@ public sealed class StoredSecretTests
     public void A_literal_password_is_recognized_in_connection_strings_and_URLs(bool isLiteral, string value) =>
         Assert.Equal(isLiteral, LiteralSecrets.IsIn(new("to", value)));
 
+    [Theory]
+    [InlineData(true, "headers.Authorization", "Bearer abc")]
+    [InlineData(true, "headers.X-Api-Key", "abc")]
+    [InlineData(true, "headers.Cookie", "id=abc")]
+    [InlineData(true, "sasl.oauthbearer.client.secret", "abc")]
+    [InlineData(true, "session-token", "abc")]
+    [InlineData(true, "secret", "{file:new},old")]
+    [InlineData(false, "secret", "{file:new},{file:old}")]
+    [InlineData(false, "headers.Authorization", "Digest a=b, response={env:CONNECT_TOKEN}")]
+    [InlineData(false, "headers.Accept", "application/json")]
+    [InlineData(false, "access-key", "id")]
+    [InlineData(false, "certificate-key", "key.pem")]
+    [InlineData(false, "sasl.oauthbearer.token.endpoint.url", "https://login/token")]
+    [InlineData(false, "mask", "password,secret")]
+    [InlineData(false, "rename.password", "hash")]
+    [InlineData(false, "filter", "secret = false")]
+    [InlineData(false, "query.open", "SELECT id FROM users WHERE password = ''")]
+    public void A_setting_is_a_secret_by_its_name_unless_that_names_data(bool isLiteral, string name, string value) =>
+        Assert.Equal(isLiteral, LiteralSecrets.IsIn(new(name, value)));
+
     [Fact]
-    public async Task A_failed_creation_warns_of_its_password_and_does_not_store_it_again()
+    public async Task A_literal_secret_is_refused_before_anything_is_stored_and_a_reference_works()
     {
         await using var harness = await ConnectHarness.StartAsync();
+        await using var server = await Http.WebServer.StartAsync(_ => new(200, "[]"));
+        var file = Path.Combine(harness.Folder, "hook.hocon");
+        await File.WriteAllTextAsync(file, $$"""hook { kind = http, topics = a, to = "{{server.Address}}", password = {{Password}} }""");
+        string[] hook = ["connect", "http", "--topics", "items", "--to", server.Address, "--set"];
         string[][] commands =
         [
-            ["mysql", "--tables", "shop.*", "--from", $"mysql://cdc:{Password}@{harness.Node.Bootstrap}/shop"],
-            ["redis", "--topics", "items", "--to", $"redis://me:{Password}@127.0.0.1/not-a-number"],
+            ["connect", "mysql", "--tables", "shop.*", "--from", $"Host={harness.Node.Bootstrap};Password={Password}"],
+            ["connect", "create", file],
+            ["migrate", "start", "--from", harness.Node.Bootstrap, "--set", $"sasl.password={Password}"],
+            [.. hook, $"headers.Authorization=Bearer {Password}"],
         ];
-        foreach (var words in commands)
-        {
-            var run = await CliRun.OfAsync(["connect", .. words, "-b", harness.Node.Bootstrap, "--timeout", "90"]);
-            var error = run.Error;
-            Assert.Equal(1, run.ExitCode);
-            Assert.Contains("stays in __connect.main.descriptions until a few minutes after", error, StringComparison.Ordinal);
-            Assert.Contains("is not created", error, StringComparison.Ordinal);
-            Assert.DoesNotContain(Password, error, StringComparison.OrdinalIgnoreCase);
-        }
+        foreach (var words in commands) AssertRefused((await ToolAsync(harness, words)).FailedWith(1).Error);
+        AssertRefused((await Assert.ThrowsAsync<ArgumentException>(() => harness.CreateAsync("a", "http", $"secret={Password}"))).Message);
 
-        // Each connector has its creation, its deletion and a tombstone.
-        var records = await harness.ReadAsync(harness.Catalog.Descriptions.Name, 6);
-        Assert.All(records.GroupBy(record => record.Key), connector => Assert.Equal(
-            [true, false, null], connector.Select(record => record.Value?.Contains(Password, StringComparison.Ordinal))));
-        var configs = await harness.Client.Admin.DescribeConfigsAsync(harness.Catalog.Descriptions.Name);
-        Assert.Equal("60000", configs.Single(each => each.Name == LagSetting).Value);
+        await File.WriteAllTextAsync(Path.Combine(harness.Folder, "token"), Password);
+        (await ToolAsync(harness, [.. hook, "headers.Authorization=Bearer {file:token}"])).Ok();
+        AssertRefused((await ToolAsync(harness, "connect", "restart", "http", "--set", $"password={Password}")).FailedWith(1).Error);
+
+        var stored = Assert.Single(await harness.ReadAsync(harness.Catalog.Descriptions.Name, 1));
+        Assert.DoesNotContain(Password, stored.Value, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_deadline_erases_the_password_of_a_failed_creation_and_an_earlier_one_is_kept()
+    public async Task A_connector_that_is_stored_with_a_secret_can_be_operated_and_its_correction_erases_the_secret()
     {
         await using var harness = await ConnectHarness.StartAsync();
-        var topic = (await harness.Catalog.Descriptions.EnsureAsync(default)).Name;
+        await using var server = await Http.WebServer.StartAsync(_ => new(200, "[]"));
+        var topic = harness.Catalog.Descriptions.Name;
+        var settings = ConnectHarness.Settings("topics=items", $"to={server.Address}", "user=me", $"password={Password}");
+        await harness.PauseAsync(await harness.Catalog.PutBackAsync(new("old", "http", settings), default));
+        var user = new RemedyDriver(harness, "old");
+
+        await user.RunAsync("resume");
+        await user.RunAsync("restart", "--set", "retries=3");
+        Assert.Equal("60000", await LagAsync());
+        Assert.Contains("is left as it was", (await user.TryAsync("restart", "--set", "password={file:pw}")).Error);
+        Assert.Equal(Password, (await harness.Catalog.ListAsync())["old"].Settings["password"]);
+
         await harness.Client.Admin.AlterConfigsAsync(topic, new Dictionary<string, string> { [LagSetting] = "1" });
+        await File.WriteAllTextAsync(Path.Combine(harness.Folder, "pw"), Password);
+        await user.RunAsync("restart", "--set", "password={file:pw}");
 
-        var run = await CliRun.OfAsync(
-        [
-            "connect", "redis", "--topics", "items", "--to", $"redis://me:{Password}@127.0.0.1/not-a-number",
-            "-b", harness.Node.Bootstrap, "--timeout", "90",
-        ]);
+        await Eventually.TrueAsync(
+            async () => (await harness.ReadAsync(topic, 1)).TrueForAll(record => !record.Value!.Contains(Password)),
+            ConnectHarness.TimeLimit);
+        Assert.Equal("1", await LagAsync());
 
-        Assert.Contains("is not created", run.Error, StringComparison.Ordinal);
-        await Eventually.TrueAsync(async () => await harness.ReadAsync(topic, 1) is [{ Value: null }], ConnectHarness.TimeLimit);
-        Assert.Equal("1", (await harness.Client.Admin.DescribeConfigsAsync(topic)).Single(each => each.Name == LagSetting).Value);
+        async Task<string?> LagAsync() =>
+            (await harness.Client.Admin.DescribeConfigsAsync(topic)).Single(each => each.Name == LagSetting).Value;
+    }
+
+    private static Task<CliRun> ToolAsync(ConnectHarness harness, params string[] words) =>
+        CliRun.OfAsync([.. words, "-b", harness.Node.Bootstrap, "--timeout", "90"]);
+
+    private static void AssertRefused(string error)
+    {
+        Assert.Contains("has a secret", error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Password, error, StringComparison.Ordinal);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class ScanConnector(ConnectHarness harness, string name)
     /// <param name="settings">Each as <c>name=value</c>.</param>
     public Task<CliRun> TryCreateAsync(string from, params string[] settings) => ToolAsync(
     [
-        "connect", "scan", "--name", name, "--from", from,
+        "connect", "scan", "--name", name, "--from", TestSecrets.Referenced(from),
         .. settings.Prepend("heartbeat=200ms").Prepend("interval=100ms").SelectMany(each => (string[])["--set", each]),
     ]);
 

@@ -88,7 +88,8 @@ public sealed class MySqlSinkTests(MySqlServers servers, SharedHarness shared) :
         await harness.Client.Admin.EnsureTopicAsync(new(name, 4));
         await harness.ProduceAsync(
             name, [.. Enumerable.Range(0, 100).Select(id => Row(id, $$"""{"v{{id % 3}}":{{id}}.50,"doc":[1],"ok":true}"""))]);
-        var address = $"Host=127.0.0.1;Port={servers[kind].Port};Database={name};Username={name};Password=secret;SSL Mode=Required";
+        var address = TestSecrets.Referenced(
+            $"Host=127.0.0.1;Port={servers[kind].Port};Database={name};Username={name};Password=secret;SSL Mode=Required");
         var connector = await harness.CreateAsync(name, "sql", $"topics={name}", $"to={kind}:{address}", "tasks=2");
         await database.RunAsync((await harness.ErrorAsync(connector)).Split(": run ")[1]);
         Assert.True(await harness.VerifyAsync(name, default) is [{ Equal: 100, Different: 0 }]);

@@ -85,7 +85,8 @@ public sealed class SinkServers : IAsyncLifetime, IDisposable
         // SeaweedFS's S3 gateway may be up before its volume server, so wait until an upload succeeds.
         var probe = new PutObjectRequest { BucketName = bucket, Key = "probe", ContentBody = new('x', 4096), UseChunkEncoding = false };
         await Eventually.GetAsync(() => Record.ExceptionAsync(() => client.PutObjectAsync(probe)), error => error is null, StartTimeout);
-        return [$"endpoint={await _s3!}", $"region={Region}", $"access-key={AccessKey}", $"secret-key={SecretKey}"];
+        return
+            [$"endpoint={await _s3!}", $"region={Region}", $"access-key={AccessKey}", $"secret-key={TestSecrets.ReferenceTo(SecretKey)}"];
     }
 
     /// <summary>A prefix of one bucket or container, which all callers share.</summary>
