@@ -118,7 +118,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         if (chosen.Any(topic => !options.IsExcludedByDefault(topic) && ConnectorTopicNames.StartsConnectors(options.NameOf(topic))))
         {
             Report("warning: the offsets of the restored connectors may not match the restored topics, so they may skip or repeat "
-                + "records: run `connect offsets NAME --reset` for each sink, and add `--set truncate-first=on` for a CDC source");
+                + "records: run `connect offsets NAME --reset` for each sink and database source");
         }
 
         return [.. chosen.Where(topic => !options.IsExcludedByDefault(topic))

@@ -12,6 +12,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     private const string VariablePrefix = "CONNECT_";
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
     private readonly HashSet<string> _secrets = [];
+    private readonly HashSet<string> _retired = [];
 
     /// <summary>Sees each read, so that the manual's reference can be generated from the connectors. One setting may be reported several
     /// times, with and without its rule.</summary>
@@ -107,9 +108,12 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         _secrets.OrderByDescending(secret => secret.Length)
             .Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
 
+    /// <summary>Ignores settings that stored connectors have, because what they asked for is now always done.</summary>
+    internal void Retire(params string[] names) => _retired.UnionWith(names);
+
     internal void RefuseUnknown()
     {
-        if (given.Keys.FirstOrDefault(name => !_known.Contains(name)) is { } unknown)
+        if (given.Keys.Except(_retired).FirstOrDefault(name => !_known.Contains(name)) is { } unknown)
         {
             throw new ConnectorException($"the setting {unknown} is unknown: there are {string.Join(", ", _known)}");
         }

@@ -21,8 +21,8 @@ internal readonly record struct RecordDetails(TypedValue? Key = null, TypedValue
     /// <summary>The record deletes a row from the targets that it has left, so the filter and the route do not apply.</summary>
     public RowMove? Move { get; init; }
 
-    /// <summary>The record's topic must be compacted.</summary>
-    public bool IsCompacted { get; init; }
+    /// <summary>The change event replaces every earlier record with its key in its topic.</summary>
+    public bool IsCompactable { get; init; }
 
     /// <summary>The record is not a row, so filters and field rules do not apply.</summary>
     public bool IsMetadata { get; init; }

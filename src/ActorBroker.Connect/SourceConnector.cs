@@ -46,6 +46,17 @@ public abstract class SourceConnector : Connector
     /// <summary>The tables that the stored offsets show the source to have captured.</summary>
     internal virtual IEnumerable<string> TablesIn(StateView state) => [];
 
+    /// <summary>Whether one of those tables is an outbox, whose records are events.</summary>
+    internal virtual bool IsOutbox(string table) => false;
+
+    /// <summary>Edits the offsets so that the next run publishes all rows of one of those tables again, if it takes snapshots.</summary>
+    internal virtual void ScheduleSnapshot(StateEditor state, string table)
+    {
+    }
+
+    /// <summary>Whether a row's latest record may lack values that only its earlier records have, which compaction would remove.</summary>
+    internal virtual Task<bool> MayHaveOmittedValuesAsync(StateView state, string table, CancellationToken ct) => Task.FromResult(false);
+
     /// <summary>Cleans up with the stored offsets at hand, which record what the connector created.</summary>
     internal virtual Task RemoveAsync(StateView state, CancellationToken ct) => RemoveAsync(ct);
 }

@@ -80,7 +80,7 @@ internal sealed class KeyHistory
     [JsonIgnore]
     public bool NeedsTruncate => HasSeveralShapes || Incomplete.Count > 0;
 
-    private static string Remedy => "Reset the source's offsets with truncate-first=on";
+    private static string Remedy => "Reset the source's offsets";
 
     private bool HasSeveralShapes => Shapes.Count > (WideSchema == 0 ? 1 : 2);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Client;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Tables;
 
@@ -55,7 +56,7 @@ internal sealed record TableOptions(string Topic, Guid TopicId, TableLayout Layo
         var layout = new TableLayout();
         var mode = Enum.Parse<TableMode>(Text(TableNames.Mode, layout.ModeName), ignoreCase: true);
         var isCompacted = Text("cleanup.policy").Contains("compact", StringComparison.Ordinal);
-        if (mode == TableMode.Auto && isCompacted) mode = TableMode.Upsert;
+        if (mode == TableMode.Auto && isCompacted && !TopicRetention.IsCompactedBySource(configs)) mode = TableMode.Upsert;
         layout = new(
             mode, Text(TableNames.Partitioning, layout.Partitioning), Text(TableNames.Format, layout.Format), Text(TableNames.Columns));
         return new(topic, topicId, layout)

@@ -87,7 +87,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         if ((keys.Alarm ?? alarms.Cells ?? alarms.Retired) is null) return alarm;
         if (await sources.FindAsync([topic], ct) is not [var first, ..] tables) return alarm;
         return $"{alarm}. To read the source again, run " + (keys.NeedsTruncate
-            ? $"`actorbroker connect offsets {first.Connector} --reset --set truncate-first=on`"
+            ? KnownLosses.ResetCommand(first.Connector)
             : KnownLosses.SnapshotCommands(tables));
     }
 

@@ -14,22 +14,21 @@ internal class CaptureSettings
         Tables = settings.List("tables", Outbox is null && example is not null ? $"the tables to capture, like {example}" : null);
         Excluded = settings.List("exclude-tables");
         SnapshotsFirst = settings.Choice("snapshot", snapshotsByDefault ? ["initial", "never"] : ["never", "initial"]) == "initial";
-        string[] reactions = SnapshotsFirst ? ["snapshot", "go-on"] : ["go-on", "snapshot"];
+        string[] reactions = settings.OptionalText("snapshot") == "never" ? ["go-on", "snapshot"] : ["snapshot", "go-on"];
         RepeatsSnapshots = settings.Choice("on-schema-change", reactions) == "snapshot";
         DroppedPartitions = settings.Choice("dropped-partitions", "auto", "alarm", "snapshot", "keep");
         Partitions = settings.Count("partitions", 1, 1, 1000);
         SnapshotRequests = settings.Section("snapshot-request");
         ChunkRows = settings.Count("chunk-rows", 100_000, 1, 10_000_000);
-        TruncatesFirst = settings.Flag("truncate-first");
         Heartbeat = settings.Duration("heartbeat", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1));
         Encoding = settings.Choice("encoding", DefaultEncoding, "typed-json", "avro", "protobuf", "json-schema");
         OmitsEnvelope = settings.Choice("format", "change", "after") == "after";
         WritesTransactions = settings.Flag("transactions");
-        Compacts = settings.Flag("compact");
+        settings.Retire("compact", "truncate-first");
         WritesTombstones = settings.Flag("tombstones", byDefault: true);
-        if (!WritesTombstones && (OmitsEnvelope || Compacts))
+        if (!WritesTombstones && OmitsEnvelope)
         {
-            throw settings.Wrong("tombstones", "cannot be combined with format=after or compact, whose deletes are tombstones");
+            throw settings.Wrong("tombstones", "cannot be combined with format=after, whose deletes are tombstones");
         }
 
         if (Outbox is not null && OutboxRouter.MaskedColumn is { } needed)
@@ -68,8 +67,6 @@ internal class CaptureSettings
 
     public int ChunkRows { get; }
 
-    public bool TruncatesFirst { get; }
-
     public TimeSpan Heartbeat { get; }
 
     public string Encoding { get; }
@@ -88,8 +85,6 @@ internal class CaptureSettings
     public bool OmitsEnvelope { get; }
 
     public bool WritesTransactions { get; }
-
-    public bool Compacts { get; }
 
     /// <summary>Whether a delete event is followed by a tombstone.</summary>
     public bool WritesTombstones { get; }

@@ -77,6 +77,19 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     /// <summary>Schedules a truncate event and a snapshot, whatever <c>on-schema-change</c> says.</summary>
     public void ReadAgain(SourceTable table) => Progress[table] = Progress[table].Repeated() with { IsStale = true };
 
+    /// <summary>Call it when a table's capture begins. Its topic may have rows from before a reset, which were deleted since.</summary>
+    /// <param name="isRead">Whether the table gets a snapshot. Without one, such rows are a known loss.</param>
+    /// <returns>Whether the snapshot must begin with a truncate event.</returns>
+    public bool TakeEarlierRows(SourceTable table, bool isRead)
+    {
+        var topic = Records.TopicOf(table);
+        var (isInherited, isPrefilled) = (Progress[WrittenTopics.Inherited[topic]], Progress[WrittenTopics.Prefilled[topic]]);
+        (Progress[WrittenTopics.Inherited[topic]], Progress[WrittenTopics.Prefilled[topic]]) = (false, false);
+        if (table.IsOutbox) return false;
+        if (isInherited && !isRead) Alarms.RaiseForAll([table], LossCause.Reset, "their topics have rows from before a reset");
+        return isRead && (isInherited || isPrefilled);
+    }
+
     /// <summary>Removes a table's rows from its sinks before they are read again.</summary>
     public void Truncate(SourceTable table, in ChangeOrigin origin)
     {
@@ -117,7 +130,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
         if (!hasStarted || before == settings.Encoding) return;
         throw new ConnectorException(
             $"the connector has written {before}, and encoding={settings.Encoding} would change its keys: create another connector, or "
-            + $"run `actorbroker connect offsets {connector} --reset --set encoding={settings.Encoding} --set truncate-first=on`");
+            + $"run `actorbroker connect offsets {connector} --reset --set encoding={settings.Encoding}`");
     }
 
     /// <summary>A request stays in the settings, so its token is stored, and accepted only once. Tokens from before an offset reset are

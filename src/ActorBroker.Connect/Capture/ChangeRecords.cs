@@ -89,7 +89,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
     public void Add(SourceBatch batch, in Change change, RecordHeader[] headers, RowMove? move = null)
     {
         var (table, row) = (change.Table, change.After ?? change.Before);
-        var (topic, schema, hasKey) = _targets.GetOrAdd(table, static (table, self) => self.TargetOf(table), this);
+        var (topic, schema, hasKey, isCompactable) = _targets.GetOrAdd(table, static (table, self) => self.TargetOf(table), this);
         if (table.IsOutbox)
         {
             if (change.Operation is "c" or "r") settings.OutboxRouter.Add(batch, table, topic, row!);
@@ -110,7 +110,7 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         {
             Table = table.ToString(),
             Move = move,
-            IsCompacted = settings.Compacts && hasKey,
+            IsCompactable = row is null ? IsCompactable(table) : isCompactable,
             Problem = problem,
         };
         if (hasKey && move is { To: not null })
@@ -200,8 +200,12 @@ internal sealed class ChangeRecords(ConnectorContext context, CaptureSettings se
         }
     }
 
-    private Target TargetOf(SourceTable table) =>
-        new(TopicOf(table), settings.Format is null ? null : new(table, dialect, _transforms.Route(TopicOf(table))), table.HasKey);
+    /// <summary>The rows of tables that share a topic can have equal keys.</summary>
+    private bool IsCompactable(SourceTable table) => table.HasKey && !TablesSharingTopic(table).Any();
 
-    private sealed record Target(string Topic, TableSchema? Schema, bool HasKey);
+    private Target TargetOf(SourceTable table) => new(
+        TopicOf(table), settings.Format is null ? null : new(table, dialect, _transforms.Route(TopicOf(table))), table.HasKey,
+        IsCompactable(table));
+
+    private sealed record Target(string Topic, TableSchema? Schema, bool HasKey, bool IsCompactable);
 }

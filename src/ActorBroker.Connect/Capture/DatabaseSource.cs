@@ -15,4 +15,15 @@ internal abstract class DatabaseSource<TSettings>(ConnectorContext context, TSet
     internal sealed override bool DeletesMovedRows => true;
 
     internal sealed override IEnumerable<string> TablesIn(StateView state) => state.KeysOf(SnapshotPosition.All);
+
+    internal sealed override bool IsOutbox(string table) => settings.Outbox is { } outbox
+        && $".{table}".EndsWith($".{outbox.Replace("\"", "", StringComparison.Ordinal)}", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>A table that is not captured now is read anyway when it returns.</summary>
+    internal override void ScheduleSnapshot(StateEditor state, string table)
+    {
+        var position = state[SnapshotPosition.All[table]];
+        if (position.Id == 0 || !(settings.SnapshotsFirst || settings.RepeatsSnapshots)) return;
+        state[SnapshotPosition.All[table]] = position.Repeated() with { IsRepeated = true };
+    }
 }

@@ -18,7 +18,7 @@ internal sealed class LostPartitions(ChangeCapture capture)
     /// <summary>Call it at the connector's first start. Nothing is known about the copies of a connector from before 1.5.0.</summary>
     public void OnFirstStart()
     {
-        if (capture.Settings.TruncatesFirst || _progress.KeysOf(WrittenTopics.Inherited) is []) _progress[AllTables] = false;
+        if (capture.Settings.SnapshotsFirst || _progress.KeysOf(WrittenTopics.Inherited) is []) _progress[AllTables] = false;
     }
 
     public void OnTruncateEvent(SourceTable table) => _progress[HasHistory[table]] = _progress[AllTables] == false ? null : false;

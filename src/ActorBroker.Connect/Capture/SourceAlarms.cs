@@ -50,14 +50,6 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     public void RaiseLostEvents(string because) => progress[KnownLosses.Of(LossCause.Events, "outbox")] ??=
         $"events of the outbox may be missing, because {because}: correct the cause, and insert them into the outbox again";
 
-    /// <summary>Raises a loss if the table's topic has rows from before a reset. A first snapshot with a truncate event ends it.</summary>
-    public void RaiseIfInherited(SourceTable table)
-    {
-        var inherited = WrittenTopics.Inherited[records.TopicOf(table)];
-        if (progress[inherited] && !table.IsOutbox) RaiseForAll([table], LossCause.Reset, "their topics have rows from before a reset");
-        progress[inherited] = false;
-    }
-
     public void RaiseStaleKeys(SourceTable table) => progress[KnownLosses.Of(LossCause.Keys, $"{table}")] =
         $"the keys of {table} have changed, or it left the publication for a while, so its sinks may keep old rows: "
         + $"{Command(table)} truncates and reads it again";
@@ -100,7 +92,6 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     /// tables that are no longer captured, because such a table returns with a truncate event.</summary>
     public void Retain(SourceTable[] captured, IReadOnlyList<string> dropped)
     {
-        Array.ForEach(captured, RaiseIfInherited);
         var retired = progress.KeysOf(SnapshotPosition.All).Except(captured.Select(table => $"{table}"))
             .Where(name => progress[SnapshotPosition.All[name]].Id == 0)
             .SelectMany(name => (string[])[name, records.TopicOf(name)]).ToHashSet();

@@ -55,12 +55,16 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
             return _known[name] = null;
         }
 
-        var isStale = hasReturned || (settings.TruncatesFirst && !isEmpty);
-        var hasGap = hasReturned || capture.Admission.StoredProblemOf(table) is not null;
-        if (isNew) _progress[table] = new(IsDone: !hasGap && (isEmpty || !settings.SnapshotsFirst), Id: table.Id) { IsStale = isStale };
+        if (isNew)
+        {
+            var hasGap = hasReturned || capture.Admission.StoredProblemOf(table) is not null;
+            var hasEarlierRows = capture.TakeEarlierRows(table, isRead: hasGap || settings.SnapshotsFirst);
+            var isRead = hasGap || hasEarlierRows || (settings.SnapshotsFirst && !isEmpty);
+            _progress[table] = new(IsDone: !isRead, Id: table.Id) { IsStale = hasReturned || hasEarlierRows };
+        }
+
         (_known[name], HasNew) = (layout, true);
         capture.Records.Tables = [.. All.Select(each => each.Table)];
-        capture.Alarms.RaiseIfInherited(table);
         RecordShape(layout.Table);
         return layout;
     }

@@ -236,8 +236,8 @@ internal sealed class MongoSource : DatabaseSource<MongoSettings>, IVerifiable
         if (progress.Has(StreamPosition.Entry)) return;
 
         // Such a topic may be another program's, so only the user can have it truncated.
-        var unrecorded = await PreviouslyCapturedTables.FindTablesAsync(
-            Context, name => name.StartsWith(database, StringComparison.Ordinal), Settings.TruncatesFirst, ct);
+        var unrecorded = await PreviouslyCapturedTables
+            .FindTablesAsync(capture, name => name.StartsWith(database, StringComparison.Ordinal), ct);
         foreach (var name in unrecorded)
         {
             if (collections.AddDropped(name[database.Length..]) is not { } table) continue;

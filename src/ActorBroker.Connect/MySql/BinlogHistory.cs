@@ -8,7 +8,7 @@ internal sealed class BinlogHistory(string connector, MySqlDatabase database, Se
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10), XaCommitTimeMax = TimeSpan.FromSeconds(1);
 
-    public string Remedy => $"`actorbroker connect offsets {connector} --reset --set truncate-first=on` reads all tables again";
+    public string Remedy => $"`actorbroker connect offsets {connector} --reset` reads all tables again";
 
     /// <summary>The place up to which MariaDB's current transaction sees the binlog's transactions.</summary>
     public static async Task<BinlogPlace> VisibleEndAsync(MySqlDatabase session, CancellationToken ct)

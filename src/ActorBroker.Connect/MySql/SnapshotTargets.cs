@@ -71,7 +71,8 @@ internal sealed class SnapshotTargets(MySqlCapture capture, TablePlan plan)
 
             // After a reset, a table that was found by its topic is stored under its escaped name.
             var (shape, escaped) = (_progress[table].Shape, SnapshotPosition.All[RouteTemplate.Escape($"{table}")]);
-            if (!skipsRows && (_settings.TruncatesFirst || shape.Length > 0 || _progress.Has(escaped))) replaced.Add(table);
+            var hasEarlierRows = capture.TakeEarlierRows(table, isRead: !skipsRows);
+            if (!skipsRows && (hasEarlierRows || shape.Length > 0 || _progress.Has(escaped))) replaced.Add(table);
             if (table.IsOutbox && shape.Length > 0) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
             _progress.Remove(escaped);
             _progress[table] = new(IsDone: skipsRows, Id: table.Id);

@@ -71,8 +71,7 @@ internal sealed class TablePlan(MySqlCapture capture)
     public async Task FindDroppedTablesAsync(CancellationToken ct)
     {
         var known = Tables.Select(table => RouteTemplate.Escape($"{table}")).ToHashSet();
-        var names = await PreviouslyCapturedTables.FindTablesAsync(
-            capture.Context, name => !known.Contains(name) && IsSelected(name), includesEmpty: _settings.TruncatesFirst, ct);
+        var names = await PreviouslyCapturedTables.FindTablesAsync(capture, name => !known.Contains(name) && IsSelected(name), ct);
         foreach (var name in names) _progress[SnapshotPosition.All[name]] = new(Shape: SnapshotPosition.UnknownShape);
         capture.Alarms.Retain(Tables, names);
     }

@@ -114,7 +114,9 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         var hasGap = before.Shape.Length > 0 && !isFirstStart;
         if (hasGap && table.IsOutbox) capture.Alarms.RaiseLostEvents($"{table} was replaced, or not captured for a while");
         (_progress[PublishedColumns.All[table]], _progress[FilledPartitions.All[table]]) = (null, null);
-        if (!_settings.SnapshotsFirst && (isFirstStart || (before.Id == 0 && !table.IsMatched)))
+        var skipsRows = !_settings.SnapshotsFirst && (isFirstStart || (before.Id == 0 && !table.IsMatched));
+        var hasEarlierRows = capture.TakeEarlierRows(table, isRead: !skipsRows);
+        if (skipsRows)
         {
             _progress[table] = new(IsDone: true, Id: table.Id, Shape: table.Shape);
             if (hasGap && !table.IsOutbox) capture.Invalidate(table);
@@ -122,7 +124,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
         }
 
         // The stream may still have changes from before the gap, so the snapshot writes the truncate event once it has passed them.
-        var truncates = _settings.TruncatesFirst || before.Shape.Length > 0;
+        var truncates = hasEarlierRows || before.Shape.Length > 0;
         _progress[table] = new(Id: table.Id, Shape: before.Shape) { IsStale = truncates && !isFirstStart };
         if (truncates && isFirstStart) capture.Truncate(table, capture.SnapshotAt(default));
         else if (truncates) capture.Alarms.Clear(table);
@@ -147,8 +149,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
     private async Task FindUncapturedTablesAsync(CancellationToken ct)
     {
         var known = Tables.Select(InTopicName).Concat(_progress.KeysOf(SnapshotPosition.All)).ToHashSet();
-        var missing = await PreviouslyCapturedTables.FindTablesAsync(
-            capture.Context, name => !known.Contains(name) && IsSelected(name), includesEmpty: _settings.TruncatesFirst, ct);
+        var missing = await PreviouslyCapturedTables.FindTablesAsync(capture, name => !known.Contains(name) && IsSelected(name), ct);
         foreach (var name in missing) _progress[SnapshotPosition.All[name]] = new(Shape: UnknownShape);
     }
 

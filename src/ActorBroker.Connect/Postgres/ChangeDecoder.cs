@@ -217,23 +217,11 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         snapshots.Apply(change, shape);
         if (change.After?.Contains(Change.Unchanged) == true)
         {
-            // A value that is queried can be newer than the rest of the row, so a row that awaits its first snapshot is left to that.
-            bool? isUnread = NeedsAllValues(change) ? null
-                : _progress[change.Table] is { IsDone: false, IsRepeated: false } ? await snapshots.WillEmitAsync(change, ct)
-                : false;
-            if (isUnread == true) return;
-            if (isUnread is null)
-            {
-                await _visibility.WaitAsync(Transaction, ct);
-                await _toast.CompleteAsync(change, ct);
-            }
+            // Compaction removes the earlier records that have these values.
+            await _visibility.WaitAsync(Transaction, ct);
+            await _toast.CompleteAsync(change, ct);
         }
 
         if (!snapshots.TryTake(change)) capture.Add(change);
     }
-
-    /// <summary>Whether no earlier record supplies the TOAST values. A row has none if it changed its key or entered a row filter, and
-    /// compaction removes them. A filter or route may need the values too, or give the row a new topic.</summary>
-    private bool NeedsAllValues(in Change change) =>
-        change.Operation == "c" || capture.Settings.Compacts || capture.Moves.CanMove(change.Table);
 }

@@ -23,6 +23,14 @@ internal sealed class PostgresSource : DatabaseSource<SourceSettings>, IVerifiab
 
     internal override bool CreatesResources => true;
 
+    /// <summary>Release 1.5.0 left a large value out of an update that did not change it.</summary>
+    internal override async Task<bool> MayHaveOmittedValuesAsync(StateView state, string table, CancellationToken ct) =>
+        await _database.QueryAsync(
+            """
+            SELECT FROM pg_class WHERE (oid = $1::oid OR oid IN (SELECT relid FROM pg_partition_tree($1::oid)))
+            AND relreplident <> 'f' AND pg_relation_size(nullif(reltoastrelid, 0)) > 0
+            """, ct, $"{state[SnapshotPosition.All[table]].Id}") is not [];
+
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var (progress, ownership) = (new WalProgress(positions, Settings.Publication), OwnedResources.Stored(Context, positions));

@@ -25,6 +25,8 @@ internal sealed class ConnectorTransactions(
 
     public StoredState State { get; private set; } = StoredState.Empty;
 
+    public TopicRetention Retention { get; } = new(workerContext.Client.Admin);
+
     /// <summary>Fences the previous run, and only then reads and migrates its state.</summary>
     /// <param name="migrate">See <see cref="Connector.Migrate"/>.</param>
     public async Task TakeOverAsync(Action<StateEditor, StateView> migrate, CancellationToken ct)
@@ -38,6 +40,7 @@ internal sealed class ConnectorTransactions(
         var migrated = new StateEditor(State.Texts.ToDictionary());
         migrate(migrated, StateVersion.OldEntriesOf(records));
         await StoreAsync([], [], migrated.ChangesSince(State), ct);
+        if (common.DeadLetterTopic is { } deadLetters) await Retention.KeepDeadLettersAsync(deadLetters, ct);
     }
 
     /// <summary>Fences the tasks of a sink's previous task count, which divided the partitions differently.</summary>
@@ -80,6 +83,7 @@ internal sealed class ConnectorTransactions(
         RefuseInternal(topic);
         var found = await workerContext.Client.Admin.EnsureTopicAsync(
             new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
+        if (topic == common.DeadLetterTopic) await Retention.KeepDeadLettersAsync(topic, ct);
         var configs = await workerContext.Client.Admin.DescribeConfigsAsync(topic, ct: ct);
         var bytesMax = ValueOf(LimitSetting) is { } limit ? long.Parse(limit, CultureInfo.InvariantCulture) : ByteSizes.MiB;
         var isCrc32 = ValueOf(KeyNames.Index) == "true" && ValueOf(KeyNames.Partitioner) == KeyNames.Crc32Partitioner;
@@ -92,21 +96,6 @@ internal sealed class ConnectorTransactions(
     public async Task RequireExistingAsync(string topic, CancellationToken ct)
     {
         if (await workerContext.Client.Admin.FindTopicAsync(topic, ct) is null) throw Deleted(topic);
-    }
-
-    /// <summary>Creates a missing topic with compaction. An existing topic is checked, never changed.</summary>
-    public async Task RequireCompactedAsync(string topic, CancellationToken ct)
-    {
-        const string Policy = "cleanup.policy";
-        RefuseInternal(topic);
-        var configs = new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}", [Policy] = "compact" };
-        await workerContext.Client.Admin.EnsureTopicAsync(new NewTopic(topic, common.Partitions, Configs: configs), ct);
-        var policy = (await workerContext.Client.Admin.DescribeConfigsAsync(topic, ct: ct))
-            .FirstOrDefault(entry => entry.Name == Policy)?.Value;
-        if (policy?.Contains("compact", StringComparison.Ordinal) == false)
-        {
-            throw new ConnectorException($"topic {topic} exists with {Policy}={policy}: set it to compact, or remove the setting compact");
-        }
     }
 
     /// <param name="done">The number of processed records, for the status.</param>

@@ -17,7 +17,6 @@ internal sealed class SourceRun(
         StateFormat.FlagOf("used"));
 
     private readonly List<Record> _records = [];
-    private readonly HashSet<string> _compacted = [];
 
     /// <summary>The topics that had rows when the run began, until its first record for them. That record would create one again if it
     /// was deleted meanwhile, and so hide the loss.</summary>
@@ -57,6 +56,7 @@ internal sealed class SourceRun(
         var targets = source.TablesIn(transactions.State).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
+        await new ExpiringTopics(source, transactions).ConvertAsync(TablesOf(targets), ct);
         var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : StoredState.Empty;
         var inherited = source.StoresLosses ? await ReviewWrittenAsync(entries, targets, ct) : [];
         var lasting = transactions.State.IsEmpty ? resources.LastingIn(entries) : StoredState.Empty;
@@ -109,14 +109,27 @@ internal sealed class SourceRun(
             }
 
             if (!exists || !transactions.State.IsEmpty) continue;
-            offsets[WrittenTopics.Inherited[topic]] = true;
+            if (written.ProblemWithTruncating(entries, topic, target) is { } loss) offsets[KnownLosses.Of(LossCause.Reset, topic)] = loss;
+            else offsets[WrittenTopics.Inherited[topic]] = true;
             if (transforms.RoutesByField && _routes.Add((topic, target))) offsets[Routes[(topic, target)]] = true;
+        }
+
+        foreach (var topic in transactions.State.IsEmpty ? await written.FindPrefilledAsync(entries, ct) : [])
+        {
+            if (transforms.RoutePatternOf(topic) == topic) offsets[WrittenTopics.Prefilled[topic]] = true;
         }
 
         await transactions.StoreAsync([], [], losses, ct);
         await written.StoreAsync(ct);
         return offsets;
     }
+
+    /// <summary>Names the table of each target that holds rows.</summary>
+    private IEnumerable<(string Table, string Target)> TablesOf(List<(string Topic, string Target)> targets) =>
+        from table in source.TablesIn(transactions.State)
+        join each in targets on TopicOf(table) equals each.Topic
+        where !source.IsOutbox(table) && TopicNameRule.ProblemWith(each.Target) is null
+        select (table, each.Target);
 
     private string TopicOf(string table) => RouteTemplate.TopicOf(written.Connector, table);
 
@@ -206,8 +219,8 @@ internal sealed class SourceRun(
     {
         var (topic, isForAll) = (changed.Topic, record.Partition == SourceBatch.AllPartitions);
         if (_unwritten.Count > 0 && _unwritten.Remove(topic)) await transactions.RequireExistingAsync(topic, ct);
-        if (details.IsCompacted && _compacted.Add(topic)) await transactions.RequireCompactedAsync(topic, ct);
         var (partitions, bytesMax, partitioner) = await transactions.TopicAsync(topic, isFresh: isForAll, ct);
+        if (details.IsChange) await transactions.Retention.KeepRowsAsync(topic, details.IsCompactable, isTruncate: isForAll, ct);
         if (!details.IsMetadata) await tables.ConfigureAsync(topic, ct);
         try
         {

@@ -54,7 +54,7 @@ internal sealed class SourceStop(ConnectorCatalog catalog, ConnectorDescription 
         var because = MessageFormat.Shorten(common.WithoutSecrets(lost.Message), CauseLengthMax);
         var skipsSnapshot = connector.Settings.GetValueOrDefault("snapshot") == "never" || connector.Settings.ContainsKey("slot");
         return $"{because.TrimEnd('.')}. The copy may differ, so the connector stays stopped: `actorbroker connect offsets "
-            + $"{connector.Name} --reset --set truncate-first=on{(skipsSnapshot ? " --set snapshot=initial" : "")}` reads all tables "
+            + $"{connector.Name} --reset{(skipsSnapshot ? " --set snapshot=initial" : "")}` reads all tables "
             + $"again. If the server has every change after all, `actorbroker connect accept {connector.Name}` tries the position again";
     }
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Running;
 
@@ -9,6 +10,9 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
 {
     /// <summary>By a table's topic before routing, whether it has rows from before the other offsets.</summary>
     public static readonly StateFamily<bool> Inherited = new("inherited ", StateFormat.Flag);
+
+    /// <summary>By topic, whether it had records at the first start, although no connector is known to have written them.</summary>
+    public static readonly StateFamily<bool> Prefilled = new("prefilled ", StateFormat.Flag);
 
     public static readonly StateFamily<(string Connector, string Topic, string Target), bool> All = new(
         "written ",
@@ -23,6 +27,41 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
     private readonly StateChanges _unstored = [];
 
     public string Connector => connector;
+
+    /// <summary>Whether the topic has, or ever had, a record.</summary>
+    public static async Task<bool> HasRecordsAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct)
+    {
+        var ends = await admin.OffsetsAsync(
+            [.. topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))], OffsetSpec.ConfirmedLatest, ct: ct);
+        return ends.Any(end => end.Value.Offset.Value > 0);
+    }
+
+    /// <summary>A truncate event would also remove the rows that other connectors have put into the same topic.</summary>
+    /// <returns>Null if there are none; otherwise the description of the loss.</returns>
+    public string? ProblemWithTruncating(StateView all, string topic, string target)
+    {
+        var others = all.KeysOf(All).Where(each => each.Target == target && each.Connector != connector).ToList();
+        if (others is []) return null;
+        return $"topic {target} has rows from before a reset, and was not truncated because connector {others[0].Connector} has written "
+            + $"it too: {KnownLosses.SnapshotCommand(connector, TableOf(connector, topic))} truncates it and reads the table again. "
+            + $"Then run {KnownLosses.SnapshotCommands(others.ConvertAll(each => (each.Connector, TableOf(each.Connector, each.Topic))))}";
+
+        static string TableOf(string writer, string topic) => topic[(writer.Length + 1)..];
+    }
+
+    /// <summary>Finds the topics with records that are named like those of this connector's tables, and that have no entry.</summary>
+    public async Task<List<string>> FindPrefilledAsync(StateView all, CancellationToken ct)
+    {
+        var recorded = all.KeysOf(All).Select(each => each.Target).Append($"{connector}.transaction").ToHashSet();
+        List<string> found = [];
+        foreach (var topic in await client.Admin.ListTopicsAsync(ct: ct))
+        {
+            var isCandidate = topic.Name.StartsWith($"{connector}.", StringComparison.Ordinal) && !recorded.Contains(topic.Name);
+            if (isCandidate && await HasRecordsAsync(client.Admin, topic, ct)) found.Add(topic.Name);
+        }
+
+        return found;
+    }
 
     /// <summary>Reads the entries. The next <see cref="StoreAsync"/> forgets those of deleted topics.</summary>
     /// <param name="all">From <see cref="SourceResources.ReadAllAsync"/>.</param>

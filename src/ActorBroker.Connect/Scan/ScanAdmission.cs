@@ -56,8 +56,8 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
         foreach (var table in tables)
         {
             capture.Guards.Check(table);
-            if (capture.Progress[table].Id == 0) capture.Progress[table] = new(Id: table.Id) { IsStale = capture.Settings.TruncatesFirst };
-            capture.Alarms.RaiseIfInherited(table);
+            if (capture.Progress[table].Id != 0) continue;
+            capture.Progress[table] = new(Id: table.Id) { IsStale = capture.TakeEarlierRows(table, isRead: true) };
         }
 
         (_admitted, _hasPosition, _isChanged) = ([.. tables.Select(table => $"{table}")], true, false);

@@ -45,6 +45,13 @@ internal sealed class ScanSource(ConnectorContext context, IReadOnlyDictionary<s
         }
     }
 
+    internal override void ScheduleSnapshot(StateEditor state, string table)
+    {
+        base.ScheduleSnapshot(state, table);
+        var position = state[ScanPosition.All[table]];
+        state[ScanPosition.All[table]] = position with { Snapshots = position.Snapshots + 1 };
+    }
+
     /// <summary>Release 1.5.0 accepts held deletes only by ending their alarm. Its tool also does that to the holds of this one.</summary>
     internal override void Migrate(StateEditor state, StateView old)
     {

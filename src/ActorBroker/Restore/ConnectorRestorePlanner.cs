@@ -77,7 +77,7 @@ internal sealed class ConnectorRestorePlanner(
         if (!isComplete)
         {
             Warnings.Add($"connectors and links of worker group {group} may be missing, because the old cluster left no complete "
-                + "snapshot of them (releases before 1.3 wrote none): create them again, a CDC source with --set truncate-first=on");
+                + "snapshot of them (releases before 1.3 wrote none): create them again");
         }
 
         if (Array.Exists(partitions, partition => partition.Count > 0))
@@ -107,10 +107,9 @@ internal sealed class ConnectorRestorePlanner(
                 + (kind is "elasticsearch" or "opensearch" ? ". If they lack some, fill a new index: versions are offsets" : "");
         }
 
-        if (InternalNames.IsDatabaseSource(kind) && description["settings"] is JsonObject settings)
+        if (InternalNames.IsDatabaseSource(kind))
         {
-            settings["truncate-first"] = "on";
-            return $"it {(kind == "postgres" ? "replaces its slot and " : "")}starts as after a reset, with truncate-first=on. "
+            return $"it {(kind == "postgres" ? "replaces its slot and " : "")}starts as after a reset, with a truncate event. "
                 + "Only a snapshot brings back lost changes";
         }
 

@@ -51,13 +51,12 @@ public sealed class ConnectorRestoreTests : IAsyncLifetime, IDisposable
         var report = (await _harness.RunAsync(node, "cluster restore URL --force")).Error;
 
         Assert.Contains("sql connector copy is paused. After `actorbroker connect resume copy`, it repeats", report);
-        Assert.Matches("postgres connector shop is paused.*truncate-first=on", report);
+        Assert.Matches("postgres connector shop is paused.*with a truncate event", report);
         Assert.DoesNotContain("may be missing", report);
         await using var restored = new ConnectHarness(node.Bootstrap);
         await using var worker = StartWorker(restored);
         var connectors = await restored.Catalog.ListAsync();
         Assert.Equal(["copy Pause", "shop Pause", "standby Pause"], connectors.Values.Select(each => $"{each.Name} {each.Goal}").Order());
-        Assert.Equal("on", connectors["shop"].Settings["truncate-first"]);
         await restored.ProduceAsync("orders", ("3", """{"item":"new"}"""));
         await primary.ProduceAsync("linked", (null, "b"));
         await _harness.RunAsync(node, "connect resume copy");

@@ -74,7 +74,7 @@ internal static class CdcModel
         return Eventually.TrueAsync(() => TimeProvider.System.GetElapsedTime(since).TotalMilliseconds >= milliseconds);
     }
 
-    private static IEnumerable<int> Seeds()
+    public static IEnumerable<int> Seeds()
     {
         var range = (Environment.GetEnvironmentVariable("ACTORBROKER_CDC_SEEDS") ?? "1-5").Split('-')
             .Select(text => int.Parse(text, CultureInfo.InvariantCulture)).ToArray();

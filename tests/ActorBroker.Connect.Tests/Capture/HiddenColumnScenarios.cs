@@ -106,7 +106,7 @@ public static class HiddenColumnScenarios
                 "include" => user.RunAsync("restart", "--set", "exclude-tables="),
                 "read" => PublishedAsync(name),
                 "alarm" => user.ExpectAsync("lost the"),
-                "reset" => user.ResetAsync("truncate-first=on"),
+                "reset" => user.ResetAsync(),
                 "pause" or "resume" => user.RunAsync(step),
                 _ when step.StartsWith("RENAME TABLE", StringComparison.Ordinal) => run(step),
                 _ => AlterAsync($"ALTER TABLE cards {step}"),

@@ -21,18 +21,15 @@ public sealed class MongoLossTests(StoreServers servers, SharedHarness shared) :
     public Task DisposeAsync() => _connector is null ? Task.CompletedTask : User.RunAsync("delete");
 
     [SkippableTheory]
-    [InlineData("t", "json", "on")]
-    [InlineData("t x", "avro", "on")]
-    [InlineData("t x", "json", "off")]
-    public async Task A_reset_remembers_a_dropped_collection(string collection, string encoding, string truncates)
+    [InlineData("t", "json")]
+    [InlineData("t x", "avro")]
+    public async Task A_reset_remembers_a_dropped_collection(string collection, string encoding)
     {
         await StartAsync(collection, "1", $"encoding={encoding}");
         await User.RunAsync("pause");
         await _database.DropCollectionAsync(collection);
-        await User.RunAsync("offsets", "--reset", "--set", $"truncate-first={truncates}");
+        await User.RunAsync("offsets", "--reset");
         await User.RunAsync("resume");
-
-        if (truncates == "off") await User.FollowAsync("rows from before");
 
         await User.ExpectEqualAsync(0, 1);
         await _database.InsertAsync(collection, "{ _id: 3 }");

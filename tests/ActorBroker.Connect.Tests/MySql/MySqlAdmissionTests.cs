@@ -75,7 +75,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         if (change == TableSwap) await capture.User.RunAsync("pause");
         await capture.RunAsync(
             $"SET sql_log_bin = {resets}; {change}; SET sql_log_bin = 1; UPDATE cards SET id = 5; UPDATE items SET id = 5");
-        if (resets) await capture.User.ResetAsync("truncate-first=on");
+        if (resets) await capture.User.ResetAsync();
         if (change == TableSwap) await capture.User.RunAsync("resume");
 
         var confirmation = HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync($"{table} may have been altered"));
@@ -163,7 +163,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
         foreach (var column in (string[])["city", "street"])
         {
             await capture.AwaitStampAsync("cards");
-            await capture.User.ResetAsync("truncate-first=on");
+            await capture.User.ResetAsync();
             await capture.User.ExpectEqualAsync(1);
             await capture.User.RunAsync("pause");
             await capture.RunAsync($"ALTER TABLE cards ADD {column} text");

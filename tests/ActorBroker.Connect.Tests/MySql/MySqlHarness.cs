@@ -105,7 +105,7 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
     public Task ResetAsync()
     {
         Connector = Connector with { Lineage = "" };
-        return StartAsync("truncate-first=on");
+        return StartAsync();
     }
 
     public Task ExpectErrorAsync(string part) =>

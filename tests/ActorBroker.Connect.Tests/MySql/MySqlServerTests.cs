@@ -64,7 +64,7 @@ public sealed class MySqlServerTests(MySqlServers servers, SharedHarness shared)
 
         await capture.ExpectAlarmAsync("has purged changes");
         await capture.PutAsync();
-        await capture.ExpectErrorAsync("--reset --set truncate-first=on");
+        await capture.ExpectErrorAsync("--reset`");
         await capture.ResetAsync();
         await capture.ExpectAsync("items", "r{id:1,body:a}", "t", "r{id:1,body:lost}", "r{id:2,body:b}");
     }

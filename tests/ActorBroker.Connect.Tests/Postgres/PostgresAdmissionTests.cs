@@ -153,7 +153,7 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await user.RunAsync("delete");
         await capture.RunAsync("ALTER TABLE cards RENAME pin TO code");
 
-        await capture.StartAsync("tables=public.*", "mask=pin", "truncate-first=on");
+        await capture.StartAsync("tables=public.*", "mask=pin");
         await user.ExpectAsync("names pin, which no captured table has");
         Assert.True(await user.VerifyAsync() is [{ Error: null, Different: 0, Equal: 1 }]);
     }

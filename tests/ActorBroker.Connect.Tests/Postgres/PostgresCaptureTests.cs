@@ -45,7 +45,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness sh
             CREATE TABLE log (n int); ALTER TABLE log REPLICA IDENTITY FULL; INSERT INTO log VALUES (1), (1), (2);
             CREATE TABLE link (a int NOT NULL UNIQUE, b int); ALTER TABLE link REPLICA IDENTITY USING INDEX link_a_key
             """);
-        await capture.StartAsync("tables=link,log", "chunk-rows=2", "compact=on");
+        await capture.StartAsync("tables=link,log", "chunk-rows=2");
         await capture.ValuesAsync("log", 3);
 
         await capture.RunAsync("DELETE FROM log WHERE n = 2; INSERT INTO link VALUES (1, 1); UPDATE link SET a = 2");
@@ -62,7 +62,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness sh
     {
         var large = new string('x', 5000);
         await using var capture = await CreateAsync(server, shared, $"{Items} UPDATE items SET body = '{large}'");
-        await capture.StartAsync("tables=items", "compact=on");
+        await capture.StartAsync("tables=items");
         await capture.ValuesAsync("items", 1);
 
         await capture.RunAsync("UPDATE items SET id = id");

@@ -68,15 +68,13 @@ public sealed class PostgresLossTests(PostgresServer server, SharedHarness share
     }
 
     [SkippableFact]
-    public async Task A_reset_without_a_truncate_is_a_loss()
+    public async Task A_reset_removes_the_rows_that_were_deleted_meanwhile()
     {
         await StartAsync();
         await User.RunAsync("pause");
         await Capture.RunAsync("DELETE FROM t_old");
         await User.RunAsync("offsets", "--reset");
         await User.RunAsync("resume");
-
-        await User.FollowAsync("rows from before");
 
         await User.ExpectEqualAsync(2, 0);
     }
@@ -100,7 +98,7 @@ public sealed class PostgresLossTests(PostgresServer server, SharedHarness share
         await Capture.StartAsync("tables=items", "route={topic}_{field:body}");
         await Capture.ValuesAsync("items_a", 1);
 
-        await User.RunAsync("offsets", "--reset", "--set", "truncate-first=on");
+        await User.RunAsync("offsets", "--reset");
 
         await Capture.ExpectAsync("items_a", "r{id:1,body:a}", "t", "r{id:1,body:a}");
     }

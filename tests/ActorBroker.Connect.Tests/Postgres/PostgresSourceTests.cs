@@ -132,7 +132,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
         await using var harness = await ConnectHarness.StartAsync();
         var connector = await harness.CreateAsync(
-            "held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB", "truncate-first=on");
+            "held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB");
         await harness.ReadAsync("held.public.items", 2);
         var paused = await harness.PauseAsync(connector);
 
@@ -243,7 +243,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
             {HiddenColumnScenarios.Cards} ALTER TABLE cards ALTER note SET STORAGE EXTERNAL; UPDATE cards SET note = repeat('x', 9000)
             """);
         Dictionary<string, string> positions = [];
-        string[] settings = ["tables=cards", "mask=pin", "compact=on", "on-schema-change=go-on"];
+        string[] settings = ["tables=cards", "mask=pin", "on-schema-change=go-on"];
         await ReadAsync(database, positions, 1, settings);
 
         await database.RunAsync($"UPDATE cards SET id = id; {HiddenColumnScenarios.Swap}");

@@ -108,7 +108,7 @@ public sealed class VerifyTests(PostgresServer server, TablesHarness shared) : I
     }
 
     [SkippableTheory]
-    [InlineData("", "truncate-first=on")]
+    [InlineData("", "partitions=1")]
     [InlineData("cdc.", "route=cdc.{topic}")]
     public async Task A_table_that_is_gone_after_a_reset_fails_the_check_until_it_returns(string prefix, string setting)
     {
@@ -128,9 +128,6 @@ public sealed class VerifyTests(PostgresServer server, TablesHarness shared) : I
 
         await capture.RunAsync($"{Gone} (3)");
 
-        // Without a truncate event, the reset is a loss of the other table too.
-        if (prefix.Length > 0) (await capture.ToolAsync("accept", capture.Name, "public.items")).Ok();
-        connector = (await Harness.Catalog.ListAsync())[capture.Name];
         await Harness.StatusAsync(connector, status => status.Lag is { Alarm: null });
         Assert.Equal([(1L, 0L), (1L, 0L)], (await VerifyAsync(capture.Name)).Select(result => (result.Equal, result.Different)));
     }

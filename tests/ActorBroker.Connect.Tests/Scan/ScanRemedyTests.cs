@@ -267,7 +267,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         await CreateAsync("tables=items", "mask=name");
         await Scan.ScanAsync("items");
 
-        if (isReset) await Scan.Operator.ResetAsync("truncate-first=on");
+        if (isReset) await Scan.Operator.ResetAsync();
         await ChangeAsync("ALTER TABLE items RENAME name TO title");
 
         await Scan.Operator.ExpectAsync("add title to the setting mask");
@@ -279,7 +279,6 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     [Theory]
     [InlineData("hashes", "has the hashes of 0 of its 2 rows")]
     [InlineData("topic", "was deleted")]
-    [InlineData("offsets", "rows from before a reset")]
     public async Task Lost_state_is_a_known_loss_that_a_snapshot_repairs(string lost, string alarm)
     {
         await CreateAsync("tables=items");
@@ -287,8 +286,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         await Scan.Operator.RunAsync("pause");
         await Shop.RunAsync("DELETE FROM items WHERE id = 1");
 
-        await (lost == "offsets" ? Scan.Operator.ResetAsync()
-            : Harness.Client.Admin.DeleteTopicAsync(lost == "hashes" ? Scan.Hashes.Name : $"{Scan.Name}.items"));
+        await Harness.Client.Admin.DeleteTopicAsync(lost == "hashes" ? Scan.Hashes.Name : $"{Scan.Name}.items");
         await Scan.Operator.RunAsync("resume");
 
         await Scan.Operator.FollowAsync(alarm);
