@@ -23,7 +23,7 @@ internal sealed class ConnectVerifyCommand(CommandContext context, ConnectorCata
         var name = new Argument<string>("NAME") { Description = "Name of a CDC source, a table, or a SQL, MongoDB, Redis or search sink." };
         var keys = OptionFactory.Number(
             "--keys", "How many differing keys to name for each topic or table.", "N", 0, VerifyJob.KeysMax, 20);
-        const string Help = "Compare a connector's topics or tables with their source. Exits with 1 if they differ.";
+        const string Help = "Compare a connector's topics or tables with their source. Exits with 0 only if every row is equal.";
         return new Command("verify", Help) { name, keys }.WithAction(io, async context =>
         {
             var admin = await ConnectorAdmin.OpenAsync(context);
@@ -46,8 +46,8 @@ internal sealed class ConnectVerifyCommand(CommandContext context, ConnectorCata
         var (different, changing, expired) = ((long)result["different"]!, (long)result["changing"]!, (long)result["expired"]!);
         return $"{MessageFormat.Count((long)result["equal"]!, "row")} equal"
             + (different > 0 ? $", {different} DIFFERENT" : "")
-            + (changing > 0 ? $", {changing} changing (not compared)" : "")
-            + (expired > 0 ? $", {expired} no longer in the topic (not compared)" : "");
+            + (changing > 0 ? $", {changing} NOT COMPARED (they kept changing: try at a quieter time)" : "")
+            + (expired > 0 ? $", {expired} NOT COMPARED (the topic's retention has deleted them)" : "");
     }
 
     private async Task RunAsync(ConnectorDescription connector, long keys)
@@ -114,7 +114,8 @@ internal sealed class ConnectVerifyCommand(CommandContext context, ConnectorCata
     private void Print(JsonObject result)
     {
         var (different, keys) = ((long)result["different"]!, result["keys"]!.AsArray());
-        if (different > 0 || result["error"] is not null) context.ExitCode = CommandLine.Failed;
+        var uncompared = (long)result["changing"]! + (long)result["expired"]!;
+        if (different + uncompared > 0 || result["error"] is not null) context.ExitCode = CommandLine.Failed;
         context.Report($"{result["copy"]} against {result["source"]}: {Summary(result)}", result);
         if (context.IsJson) return;
         foreach (var each in keys) context.Output.WriteLine($"  {each!["key"]}  {each["problem"]}");

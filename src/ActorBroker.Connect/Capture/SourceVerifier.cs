@@ -87,12 +87,16 @@ internal abstract class SourceVerifier(ChangeCapture capture, VerifyContext cont
     }
 
     /// <param name="writer">The connector of the Iceberg table; null to compare the topic.</param>
-    private async Task<VerifyResult> CompareAsync(
-        SourceTable table, string topic, ConnectorDescription? writer, VerifyResult result, CancellationToken ct)
+    private Task<VerifyResult> CompareAsync(
+        SourceTable table, string topic, ConnectorDescription? writer, VerifyResult result, CancellationToken ct) =>
+        RowComparison.SettleAsync(begin => CompareOnceAsync(table, topic, writer, result, begin, ct), context.KeysMax);
+
+    private async Task<VerifyResult> CompareOnceAsync(
+        SourceTable table, string topic, ConnectorDescription? writer, VerifyResult result, Func<RowComparison> begin, CancellationToken ct)
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            using var comparison = new RowComparison();
+            using var comparison = begin();
             if (await TryReadAsync(table, topic, writer, comparison, ct)) return await comparison.CompareAsync(result, context, ct);
         }
 

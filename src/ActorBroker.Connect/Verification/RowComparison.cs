@@ -7,11 +7,15 @@ namespace ActorBroker.Connect.Verification;
 /// <summary>Compares the rows of a source with those of its copy. Either side may be given as change records instead of rows.</summary>
 internal sealed class RowComparison : IDisposable
 {
-    private const int KeyLengthMax = 200, NamesLengthMax = 200;
+    private const int KeyLengthMax = 200, NamesLengthMax = 200, RoundsMax = 3;
     private readonly RowStore _store = new();
     private readonly OrderedDictionary<string, int> _columns = [];
     private readonly Dictionary<TopicPartition, int> _partitions = [];
     private readonly Dictionary<int, long> _truncates = [];
+    private readonly HashSet<ulong> _changing = [];
+
+    /// <summary>The hashes of the keys that are left from an earlier round; null for all keys.</summary>
+    private HashSet<ulong>? _wanted;
     private long _entries;
 
     /// <summary>The source is a topic that no longer has its first records.</summary>
@@ -22,6 +26,29 @@ internal sealed class RowComparison : IDisposable
 
     /// <summary>Selects the columns in which a value that only the copy has is a difference. The others are the user's own.</summary>
     public Func<string, bool> MustBeInSource { get; set; } = _ => false;
+
+    /// <summary>Compares all keys, and then again those that were changing, because few keys change all the time.</summary>
+    /// <param name="compareAsync">Reads both sides into a comparison that it gets from its argument, and returns the result.</param>
+    public static async Task<VerifyResult> SettleAsync(Func<Func<RowComparison>, Task<VerifyResult>> compareAsync, int keysMax)
+    {
+        RowComparison? last = null;
+        var total = await compareAsync(() => last = new());
+        for (var round = 1; round < RoundsMax && total is { Changing: > 0, Error: null }; round++)
+        {
+            var wanted = last!._changing;
+            var next = await compareAsync(() => last = new() { _wanted = wanted });
+            if (next.Error is not null) break;
+            total = next with
+            {
+                Equal = total.Equal + next.Equal,
+                Different = total.Different + next.Different,
+                Expired = total.Expired + next.Expired,
+                Keys = [.. total.Keys.Concat(next.Keys).Take(keysMax)],
+            };
+        }
+
+        return total;
+    }
 
     /// <param name="value">Equal values must have the same text.</param>
     public Cell CellOf(string column, string? value) => new(NumberOf(column), value is null ? Cell.Null : HashOf(value));
@@ -44,7 +71,9 @@ internal sealed class RowComparison : IDisposable
 
     public void Add(in RowEntry entry)
     {
-        _store.Add(entry with { Key = ShortKey(entry.Key) });
+        var key = ShortKey(entry.Key);
+        if (_wanted?.Contains(HashOf(key)) == false) return;
+        _store.Add(entry with { Key = key });
         _entries++;
     }
 
@@ -86,6 +115,7 @@ internal sealed class RowComparison : IDisposable
             if (rows is null) return;
             var (verdict, count, problem) = CompareKey(rows);
             counts[(int)verdict] += count;
+            if (verdict == Verdict.Changing) _changing.Add(HashOf(rows.Key));
             if (problem is not null && keys.Count < context.KeysMax) keys.Add(new(rows.Key, problem));
         }
     }
