@@ -1,13 +1,12 @@
-using System.Text.RegularExpressions;
 using MySqlConnector;
 
 namespace ActorBroker.Connect.MySql;
 
-internal sealed record CheckedTable(CatalogTable Table, bool HasCascade);
+internal sealed record CheckedTable(CatalogTable Table, ForeignKey[] ForeignKeys);
 
 /// <summary>Reads the catalog for the <see cref="TablePlan"/>, and keeps the tables that have passed its checks since they were last
 /// altered.</summary>
-internal sealed partial class CheckedTables(MySqlCapture capture)
+internal sealed class CheckedTables(MySqlCapture capture)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private readonly MySqlSettings _settings = capture.Settings;
@@ -76,7 +75,7 @@ internal sealed partial class CheckedTables(MySqlCapture capture)
             var table = await CatalogTable.ReadAsync(capture.Database, name, ct);
             if (Array.Find(table.Columns, column => column.Problem is not null) is { } odd) return $"{name}.{odd.Row.Name} {odd.Problem}";
             if (table.Columns is []) return null;
-            _checked[_settings.Fold(name)] = new(table, Cascade().IsMatch(shown));
+            _checked[_settings.Fold(name)] = new(table, ForeignKey.AllIn(shown, name.Database));
             if (shown.Contains("PARTITION BY", StringComparison.Ordinal)) _unobserved.Add(_settings.Fold(name));
             capture.Declarations.Offer(table, await capture.Server.EndAsync(capture.Database, ct));
             return null;
@@ -102,9 +101,6 @@ internal sealed partial class CheckedTables(MySqlCapture capture)
 
         capture.Empties.StoreReached();
     }
-
-    [GeneratedRegex(@"(?m)^  CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)")]
-    private static partial Regex Cascade();
 
     private string? NoteBusy(TableName name)
     {

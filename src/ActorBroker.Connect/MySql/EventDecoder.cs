@@ -172,7 +172,8 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
             ? Array.ConvertAll(known, name => (TableName?)new(name[0], name[1]))
             : [null];
         _progress[XaTables[xid]] = null;
-        if (isCommit && Array.Exists(tables, table => table is not { } name || capture.Settings.IsSelected(name)))
+        var isWanted = Array.Exists(tables, table => table is not { } name || capture.Settings.IsSelected(name) || capture.Cascades.HasAny);
+        if (isCommit && isWanted)
         {
             capture.Window?.BeginXaCommit();
             capture.Prepared.OnCommit();
@@ -193,6 +194,7 @@ internal sealed class EventDecoder(MySqlCapture capture, TablePlan plan, Transac
         if (!IsInTransaction) throw EventReader.Malformed($"the rows before {_file}:{source.End} have no GTID");
         if (reader.Scan.IsUndone(_rowEvents++)) return;
         var mapped = _tables.TableOf(source);
+        if (!IsPreparing) capture.Cascades.OnRows(source, mapped);
         var isAwaited = capture.Window?.Wants(mapped.Name) == true;
         if (!IsPreparing && mapped.Table is null && !isAwaited && capture.DefinitionOf(mapped.Name) is null) return;
         var count = _counts[mapped.Name] = _counts.GetValueOrDefault(mapped.Name);

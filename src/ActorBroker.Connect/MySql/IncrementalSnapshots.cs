@@ -56,6 +56,7 @@ internal sealed class IncrementalSnapshots(MySqlCapture capture, TablePlan plan,
     public async Task<List<CatalogTable>> ReadAsync(CancellationToken ct)
     {
         if (_attempt is not null || !IsDue) return [];
+        capture.Repairs.EndFinished(plan.Tables);
         var awaiting = plan.AwaitingSnapshot.ToDictionary(TableName.Of);
         _turns.Retain(awaiting.Values);
         capture.Waits.Retain(table => TableName.AllOf(table).Any(name => awaiting.ContainsKey(name) || plan.IsBusy(name)));

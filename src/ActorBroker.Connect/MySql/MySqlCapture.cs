@@ -71,6 +71,10 @@ internal sealed record MySqlCapture : ChangeCapture
 
     public HiddenChanges Hidden => field ??= new(this);
 
+    public Cascades Cascades => field ??= new(this);
+
+    public TableRepairs Repairs => field ??= new(this);
+
     public TableStamps Stamps => field ??= new(this);
 
     public PreparedTransactions Prepared => field ??= new(this);

@@ -30,8 +30,10 @@ internal sealed partial class MySqlSettings : CaptureSettings
         Address = MySqlDatabase.AddressOf(context, "from");
         _database = new MySqlConnectionStringBuilder(Address).Database;
         NullsZeroDates = settings.Choice("zero-dates", "keep", "null") == "null";
-        UnreadableChanges = settings.Choice("unreadable-changes", "alarm", "stop", "snapshot");
-        AcceptsCascades = settings.Choice("cascades", "alarm", "ignore") == "ignore";
+        var stored = settings.OptionalText("unreadable-changes");
+        StopsAtUnreadable = stored != "alarm" && settings.Choice("unreadable-changes", "snapshot", "stop") == "stop";
+        RepairsUnreadable = RepeatsSnapshots ? !StopsAtUnreadable : stored == "snapshot";
+        settings.Retire("cascades");
         AcceptsBinlogFilters = settings.Choice("binlog-filters", "stop", "alarm") == "alarm";
         if (Selectors.Concat(Excluded).FirstOrDefault(text => PatternOf(text).Database.Length == 0) is { } bare)
         {
@@ -43,9 +45,10 @@ internal sealed partial class MySqlSettings : CaptureSettings
 
     public bool NullsZeroDates { get; }
 
-    public string UnreadableChanges { get; }
+    public bool StopsAtUnreadable { get; }
 
-    public bool AcceptsCascades { get; }
+    /// <summary>Without automatic snapshots, only if the user asks for it. Otherwise such a change is a known loss.</summary>
+    public bool RepairsUnreadable { get; }
 
     public bool AcceptsBinlogFilters { get; }
 

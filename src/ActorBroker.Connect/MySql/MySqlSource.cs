@@ -49,11 +49,12 @@ internal sealed class MySqlSource(ConnectorContext context) : DatabaseSource<MyS
         var server = await ServerInfo.ReadAsync(Database, ct);
         await server.ThrowIfUnloggedAsync(Database, Settings, ct);
         var alarm = await new BinlogHistory(Context.Name, Database, server).ProblemAsync(position, ct)
-            ?? string.Join("; ", HiddenChanges.AlarmsIn(positions).Prepend(SourceAlarms.Read(positions)).OfType<string>());
+            ?? string.Join("; ", ((string?[])[SourceAlarms.Read(positions), HiddenChanges.AlarmIn(positions)]).OfType<string>());
         var reached = position.Server == server.Id ? position.Reached : BinlogPlace.None;
         var unread = (await ServerInfo.FileEndsAsync(Database, ct)).Where(reached.IsBefore);
         var bytes = unread.Sum(end => end.Offset - (end.File == reached.File ? reached.Offset : 0));
-        var waiting = SnapshotWaits.Read(positions, await TableLocks.BlockedAsync(Context.Name, Database, ct));
+        var blocked = await TableLocks.BlockedAsync(Context.Name, Database, ct);
+        var waiting = SnapshotWaits.Read(positions, blocked.Concat(TableRepairs.WaitsIn(positions)));
         return new(bytes, "bytes", alarm.Length == 0 ? null : alarm) { Waiting = waiting };
     }
 

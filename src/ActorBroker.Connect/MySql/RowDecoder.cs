@@ -70,7 +70,8 @@ internal sealed class RowDecoder(MySqlCapture capture, TablePlan plan)
         var name = new TableName(map.Database, map.Table);
         var (definition, awaited) = (capture.DefinitionOf(name), capture.Window?.Find(name));
         if (definition is null) plan.IsOutdated |= capture.Absent.Add(name);
-        foreach (var column in map.Columns.Where(_ => definition is not null || awaited is not null))
+        var isDecoded = definition is not null || awaited is not null || capture.Cascades.WatchesColumnsOf(name);
+        foreach (var column in map.Columns.Where(_ => isDecoded))
         {
             column.Charset = await capture.Charsets.FindAsync(column.Collation, ct);
             column.DeclaredType = definition?.Find(column.Name)?.Type

@@ -19,18 +19,16 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
         foreach (var name in table is { } one ? [one] : capture.Defined)
         {
             // A session that logs statements can send thousands a second.
-            if (_settings.UnreadableChanges == "alarm" && capture.Alarms.Has(name, cause)) continue;
+            if (_settings.RepairsUnreadable ? capture.Repairs.IsPending(name) : capture.Alarms.Has(name, cause)) continue;
             if (capture.DefinitionOf(name)?.ToSource(_settings) is not { } copied) continue;
             capture.Empties.Remove(copied);
-            if (_settings.UnreadableChanges == "snapshot" || _progress[copied] is { IsStale: true, IsDone: false })
+            if (!copied.IsOutbox && (_settings.RepairsUnreadable || _progress[copied] is { IsStale: true, IsDone: false }))
             {
-                if (copied.IsOutbox) capture.Alarms.RaiseLostEvents(why);
-                capture.ReadAgain(copied);
-                plan.IsOutdated = true;
+                capture.Repairs.Request(copied, why);
                 continue;
             }
 
-            if (_settings.UnreadableChanges == "stop")
+            if (_settings.StopsAtUnreadable)
             {
                 throw new ConnectorException($"a change of {name} cannot be read from the binlog, because {why}. Remove that cause; then "
                     + $"`actorbroker connect restart {capture.Context.Name} --set unreadable-changes=snapshot` "
@@ -60,6 +58,7 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
         }
 
         if (statement.WritesRows) return;
+        capture.Cascades.Follow(statement).ForEach(plan.Forget);
         Follow(statement, beganAt, capture.KnownTables);
         _swaps.Follow(statement, StoredNameOf);
         capture.Absent.Follow(statement);
@@ -119,7 +118,6 @@ internal sealed class StatementDecoder(MySqlCapture capture, TablePlan plan)
         var losesNoRow = capture.Empties.Apply(table, edit);
         if (table.IsOutbox) return;
         if (edit.Effects.HasFlag(TableEffects.Truncated)) capture.Add(new(table, origin, "t"));
-        if (edit.Effects.HasFlag(TableEffects.AddedCascade)) capture.Hidden.AddCascade(table);
         if (changing.Count > 0)
         {
             var (at, repeats) = (_progress[table], capture.RepeatsSnapshots(table));

@@ -18,7 +18,7 @@ internal sealed class TablePlan(MySqlCapture capture)
     public IEnumerable<SourceTable> AwaitingSnapshot => Tables.Where(table => !_progress[table].IsDone);
 
     /// <summary>Whether the binlog has shown that <see cref="CheckAsync"/> is due.</summary>
-    public bool IsOutdated { get => field || capture.Absent.IsDue || _checked.IsRetryDue; set; }
+    public bool IsOutdated { get => field || capture.Repairs.HasNews || capture.Absent.IsDue || _checked.IsRetryDue; set; }
 
     /// <summary>Whether a check waits for a locked table. Otherwise the table stays as it was until the next one.</summary>
     public bool IsPatient { get => _checked.IsPatient; set => _checked.IsPatient = value; }
@@ -56,9 +56,10 @@ internal sealed class TablePlan(MySqlCapture capture)
         _leftOut = [.. candidates.Select(each => TableName.Of(each.Table)).Except(Tables.Select(TableName.Of))];
         _leftOut.ForEach(capture.Retire);
         if (await missing.ToAsyncEnumerable().AllAsync(IsFinalAsync, ct)) capture.Alarms.Retain(Tables, missing);
-        var cascading = Tables.Where(table => _checked.Find(TableName.Of(table))?.HasCascade ?? capture.Hidden.HasCascadeAlarm(table));
-        capture.Hidden.Update(filters, [.. cascading]);
+        capture.Hidden.Update(filters);
+        await capture.Cascades.UpdateAsync(Tables, name => _checked.Find(name)?.ForeignKeys, ct);
         Array.ForEach(Tables, ApplyChangedSettings);
+        capture.Repairs.BeginDue(Tables);
         await capture.Restarts.RecordAsync(ct);
         await DetectAddedPartitionsAsync(ct);
         if (!IsPatient) await _checked.ObservePartitionsAsync(capture.Defined, ct);
@@ -89,8 +90,9 @@ internal sealed class TablePlan(MySqlCapture capture)
 
             foreach (var table in tables.Where(table => table.Id != 0))
             {
+                capture.Repairs.BeginIfPending(table);
                 var at = _progress[table];
-                var isStale = at.IsStale || capture.Alarms.HasLoss(table) || capture.Hidden.CanAffect(table);
+                var isStale = at.IsStale || capture.Alarms.HasLoss(table) || capture.Hidden.IsFiltered;
                 _progress[table] = at with { IsStale = isStale, IsRepeated = at.IsRepeated || at.IsDone, IsDone = false, After = null };
             }
         }
@@ -170,7 +172,8 @@ internal sealed class TablePlan(MySqlCapture capture)
     {
         capture.Partitions.ApplySetting(table);
         var hasUnreadable = capture.Alarms.Has(table, LossCause.Unreadable) || capture.Alarms.Has(table, LossCause.Statement);
-        if ((_settings.UnreadableChanges == "snapshot" && hasUnreadable) || (capture.RepeatsSnapshots(table) && _progress[table].IsStale))
+        var isStale = _progress[table].IsStale || capture.Alarms.Has(table, LossCause.Cascaded);
+        if ((_settings.RepairsUnreadable && hasUnreadable) || (capture.RepeatsSnapshots(table) && isStale))
         {
             capture.ReadAgain(table);
         }

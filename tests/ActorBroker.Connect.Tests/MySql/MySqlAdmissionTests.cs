@@ -243,8 +243,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     [InlineData("ALTER TABLE outbox CHANGE payload p text; INSERT INTO outbox VALUES (1, 'x')", "ALTER TABLE outbox CHANGE p payload text")]
     public async Task A_broken_outbox_is_a_loss_that_no_snapshot_ends(string damage, string remedy)
     {
-        await using var capture = await StartAsync(
-            MySqlServers.MariaDb, Items + Outbox, "outbox=outbox", "outbox-topic={topic}", "unreadable-changes=snapshot");
+        await using var capture = await StartAsync(MySqlServers.MariaDb, Items + Outbox, "outbox=outbox", "outbox-topic={topic}");
 
         await capture.RunAsync($"{damage}; INSERT INTO items VALUES (2, 'b')");
 

@@ -65,16 +65,17 @@ public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared)
     [InlineData(
         "mariadb", "SET binlog_format = STATEMENT; XA START 'x'; UPDATE items SET id = 2; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'",
         "binlog_format=ROW")]
-    public async Task A_change_that_the_binlog_does_not_spell_out_is_a_loss_until_a_snapshot(string kind, string sql, string cause)
+    public async Task A_change_that_the_binlog_does_not_spell_out_is_repaired_or_else_is_a_loss(string kind, string sql, string cause)
     {
-        await using var capture = await StartAsync(kind, $"""
-            {Items} ALTER TABLE items ADD doc json;
-            UPDATE items SET doc = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))
-            """, "tables=items");
+        const string Tables = $"{Items} ALTER TABLE items ADD doc json; UPDATE items SET doc = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))";
+        await using var capture = await StartAsync(kind, Tables, "tables=items");
+        await using var manual = await StartAsync(kind, Tables, "tables=items", "on-schema-change=go-on");
 
         await capture.RunAsync(sql);
+        await manual.RunAsync(sql);
 
-        await capture.RepairAsync(cause, 1);
+        await capture.ExpectRepairedAsync("items", 1);
+        await manual.RepairAsync(cause, 1);
     }
 
     [SkippableTheory]
@@ -109,47 +110,9 @@ public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared)
     }
 
     [SkippableTheory]
-    [MemberData(nameof(Kinds))]
-    public async Task A_cascading_delete_is_captured_or_has_an_alarm(string kind)
-    {
-        await using var capture = await StartAsync(kind, $"""
-            {Items} CREATE TABLE parts (id int PRIMARY KEY, item int, FOREIGN KEY (item) REFERENCES items (id) ON DELETE CASCADE);
-            INSERT INTO parts VALUES (5, 1)
-            """);
-
-        await capture.RunAsync("DELETE FROM items");
-
-        if (capture.Server.IsMariaDb)
-        {
-            await capture.ExpectAlarmAsync("foreign key with CASCADE");
-            await capture.StartAsync("snapshot-request.parts=1", "cascades=ignore");
-        }
-
-        await capture.VerifyAsync(0);
-        await capture.ExpectAlarmAsync(null);
-    }
-
-    [SkippableTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_cascade_is_remembered_after_its_foreign_key_is_dropped(bool isPaused)
-    {
-        await using var capture = await StartAsync(
-            MySqlServers.MariaDb, $"{Items} CREATE TABLE parts (id int PRIMARY KEY, item int); INSERT INTO parts VALUES (5, 1)");
-        if (isPaused) await capture.PauseAsync();
-
-        await capture.RunAsync("ALTER TABLE parts ADD CONSTRAINT f FOREIGN KEY (item) REFERENCES items (id) ON DELETE CASCADE");
-        if (!isPaused) await capture.ExpectAlarmAsync("has a foreign key");
-        await capture.RunAsync("DELETE FROM items; ALTER TABLE parts DROP FOREIGN KEY f");
-        await capture.StartAsync();
-
-        await capture.RepairAsync("had a foreign key", 0);
-    }
-
-    [SkippableTheory]
     [InlineData("binlog_format", "STATEMENT", "ROW")]
     [InlineData("binlog_row_metadata", "MINIMAL", "FULL")]
-    public async Task A_server_setting_that_was_wrong_for_a_while_is_a_loss(string name, string wrong, string right)
+    public async Task A_server_setting_that_was_wrong_for_a_while_is_repaired(string name, string wrong, string right)
     {
         await using var capture = await StartAsync(MySqlServers.MariaDb, Items);
         var remedy = $"SET GLOBAL {name} = '{right}'";
@@ -164,7 +127,7 @@ public sealed class MySqlChangeTests(MySqlServers servers, SharedHarness shared)
             await capture.RunAsync(remedy);
         }
 
-        await capture.RepairAsync($"{name}={right}", 0);
+        await capture.ExpectRepairedAsync("items", 0);
     }
 
     [SkippableTheory]

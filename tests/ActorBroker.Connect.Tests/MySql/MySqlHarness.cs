@@ -83,6 +83,14 @@ internal sealed record MySqlHarness(ConnectHarness Connect, MySqlServer Server, 
         await ExpectHealthyAsync(rows);
     }
 
+    /// <summary>Waits until the connector has read a table again by itself.</summary>
+    public async Task ExpectRepairedAsync(string table, long rows)
+    {
+        await Eventually.TrueAsync(async () => (await ChangesAsync(table, 1)).Exists(change => $"{change?["op"]}" == "t"));
+        await Eventually.TrueAsync(async () => (await User.VerifyAsync()).TrueForAll(result => result.Different == 0));
+        await ExpectHealthyAsync(rows);
+    }
+
     /// <summary>Checks that every topic equals its table, without an alarm. The status can be older than the offsets.</summary>
     public async Task ExpectHealthyAsync(long rows)
     {

@@ -92,9 +92,9 @@ public sealed class MySqlSelectionTests(MySqlServers servers, SharedHarness shar
 
     [SkippableTheory]
     [MemberData(nameof(Kinds))]
-    public async Task Statements_in_another_database_are_an_alarm_unless_it_is_excluded(string kind)
+    public async Task Without_automatic_snapshots_statements_in_another_database_are_an_alarm_unless_it_is_excluded(string kind)
     {
-        await using var capture = await StartAsync(kind, Items);
+        await using var capture = await StartAsync(kind, Items, "on-schema-change=go-on");
         var other = await capture.Server.CreateAsync(
             $"{Cards} CREATE TRIGGER hidden AFTER DELETE ON cards FOR EACH ROW DELETE FROM {capture.Name}.items");
 

@@ -45,7 +45,7 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
             BEGIN; CREATE TEMPORARY TABLE a (i int); UPDATE items SET body = 'b'; SAVEPOINT é; DELETE FROM items; ROLLBACK TO e; COMMIT
             """);
 
-        await capture.RepairAsync("savepoint", 1);
+        await capture.ExpectRepairedAsync("items", 1);
         await capture.ExpectAsync("items", "r{id:1,body:a}", "t", "r{id:1,body:b}");
     }
 
@@ -92,7 +92,7 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
         await capture.RunAsync("XA COMMIT 'purged'");
         await capture.StartAsync();
 
-        await capture.RepairAsync("XA transaction", 0);
+        await capture.ExpectRepairedAsync("items", 0);
     }
 
     [SkippableTheory]
@@ -134,7 +134,7 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
 
     [SkippableTheory]
     [InlineData(MySqlServers.MariaDb)]
-    public async Task Undone_rows_and_cascades_in_the_offsets_of_version_1_3_become_losses(string kind)
+    public async Task Undone_rows_and_cascades_in_the_offsets_of_version_1_3_are_repaired(string kind)
     {
         await using var capture = await StartAsync(kind, Items);
         await capture.PauseAsync();
@@ -148,8 +148,7 @@ public sealed class MySqlTransactionTests(MySqlServers servers, SharedHarness sh
 
         await capture.StartAsync();
 
-        await capture.ExpectAlarmAsync("had a foreign key");
-        await capture.RepairAsync("an earlier version has published", 1);
+        await capture.ExpectRepairedAsync("items", 1);
     }
 
     private static string Prepare(string xid, string sql) => $"XA START '{xid}'; {sql}; XA END '{xid}'; XA PREPARE '{xid}'";

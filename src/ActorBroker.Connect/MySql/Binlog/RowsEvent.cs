@@ -10,11 +10,7 @@ internal static class RowsEvent
         if (map.Problem is not null) return map.Problem;
         if (source.Type == EventType.PartialUpdateRows) return "it was logged with binlog_row_value_options=PARTIAL_JSON";
 
-        // Each family of event types is an insert, an update and a delete.
-        var family = source.Type >= EventType.CompressedWriteRows ? EventType.CompressedWriteRows
-            : source.Type >= EventType.CompressedWriteRowsV1 ? EventType.CompressedWriteRowsV1
-            : source.Type >= EventType.WriteRows ? EventType.WriteRows : EventType.WriteRowsV1;
-        var (hasBefore, hasAfter) = (source.Type != family, source.Type != family + 2);
+        var (family, (hasBefore, hasAfter)) = (FamilyOf(source.Type), ImagesOf(source.Type));
         var reader = new EventReader(source.Body.Span);
         reader.Bytes(8);
         if (family is EventType.WriteRows or EventType.CompressedWriteRows) reader.Bytes(reader.LittleEndian(2) - 2);
@@ -33,6 +29,18 @@ internal static class RowsEvent
         while (!reader.IsAtEnd) rows.Add((hasBefore ? ReadRow(ref reader, columns) : null, hasAfter ? ReadRow(ref reader, columns) : null));
         return null;
     }
+
+    public static (bool HasBefore, bool HasAfter) ImagesOf(EventType type) =>
+        type == EventType.PartialUpdateRows ? (true, true) : (type != FamilyOf(type), type != FamilyOf(type) + 2);
+
+    /// <summary>Each family of event types is an insert, an update and a delete.</summary>
+    private static EventType FamilyOf(EventType type) => type switch
+    {
+        >= EventType.CompressedWriteRows => EventType.CompressedWriteRows,
+        >= EventType.CompressedWriteRowsV1 => EventType.CompressedWriteRowsV1,
+        >= EventType.WriteRows => EventType.WriteRows,
+        _ => EventType.WriteRowsV1,
+    };
 
     private static bool IsSet(ReadOnlySpan<byte> bits, int index) => (bits[index >> 3] & (1 << (index & 7))) != 0;
 
