@@ -36,6 +36,7 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
     {
         if (_progress.Next is null) await FindUncapturedTablesAsync(ct);
         MarkSwappedTables();
+        await MarkAttachedTablesAsync(ct);
         RetireMissingTables();
         foreach (var table in Tables.Where(table => _progress[table].Id != table.Id).UnionBy(unpublished, table => table.Id))
         {
@@ -141,6 +142,22 @@ internal sealed class CapturePlan(CaptureContext capture) : IAsyncDisposable
                 .Where(name => _progress[SnapshotPosition.All[name]].Id == table.Id);
             var displaced = arrived.Where(other => other.Id == _progress[table].Id).Select(other => $"{other}");
             foreach (var name in staging.Concat(displaced)) capture.Alarms.SetScratch(name, true);
+        }
+    }
+
+    /// <summary>Finds the tables that were loaded and then attached to a captured one, whose topic has their rows from then on.</summary>
+    private async Task MarkAttachedTablesAsync(CancellationToken ct)
+    {
+        var missing = _progress.KeysOf(SnapshotPosition.All).Except(Tables.Select(table => $"{table}")).ToList();
+        if (missing is []) return;
+        var partitions = await capture.Database.QueryAsync("""
+            SELECT c.oid, nspname || '.' || relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE relispartition AND EXISTS (SELECT FROM pg_partition_ancestors(c.oid) WHERE relid = ANY ($1::oid[]))
+            """, ct, Database.ArrayOf(Tables.Select(table => table.Id)));
+        var known = partitions.SelectMany(row => row).ToHashSet();
+        foreach (var name in missing.Where(name => known.Contains(name) || known.Contains($"{_progress[SnapshotPosition.All[name]].Id}")))
+        {
+            capture.Alarms.SetScratch(name, true);
         }
     }
 

@@ -66,6 +66,8 @@ internal static class TableCheck
                  'the publication %I does not publish %s as one table (ALTER PUBLICATION %1$I SET (publish_via_partition_root))', $2, t)
              WHEN NOT $3::bool THEN format(
                  'the publication %I, which this connector did not create, lacks %s (ALTER PUBLICATION %1$I ADD TABLE %2$s)', $2, t)
+             WHEN NOT pg_has_role(relowner, 'USAGE') AND EXISTS (SELECT FROM pg_publication WHERE pubname = $2) THEN format(
+                 'only its owner can publish %s (as a superuser: ALTER PUBLICATION %I ADD TABLE %1$s)', t, $2)
              WHEN NOT pg_has_role(relowner, 'USAGE') THEN format('only its owner can publish %s '
                  '(as the owner: CREATE PUBLICATION %I FOR TABLE %1$s, ... WITH (publish_via_partition_root))', t, $2) END
         """;

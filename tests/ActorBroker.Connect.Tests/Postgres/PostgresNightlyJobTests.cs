@@ -28,6 +28,22 @@ public sealed class PostgresNightlyJobTests(PostgresServer server, SharedHarness
     public Task DisposeAsync() => _capture?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     [SkippableTheory]
+    [InlineData("")]
+    [InlineData("ALTER TABLE loaded RENAME TO t4;")]
+    public async Task A_table_that_is_loaded_and_then_attached_raises_no_alarm(string rename)
+    {
+        _capture = await CaptureHarness.CreateAsync(
+            server, shared, $"{Tables}; CREATE TABLE loaded (id int PRIMARY KEY); INSERT INTO loaded VALUES (31)");
+        await Capture.StartAsync("tables=public.*", "heartbeat=100ms");
+        await User.ExpectEqualAsync(1, 3);
+
+        await Capture.RunAsync($"ALTER TABLE t ATTACH PARTITION loaded FOR VALUES FROM (30) TO (40); {rename}");
+
+        await Capture.AwaitReviewAsync();
+        await User.ExpectEqualAsync(4);
+    }
+
+    [SkippableTheory]
     [InlineData(3, Reload)]
     [InlineData(3, Reload, true)]
     [InlineData(1, "TRUNCATE t1, t2, unused; INSERT INTO t VALUES (2); ANALYZE t")]

@@ -89,6 +89,22 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableFact]
+    public async Task The_remedy_for_a_new_table_of_another_owner_works()
+    {
+        await using var capture = await CreateAsync(server, shared, $"{Items} CREATE ROLE $own LOGIN REPLICATION");
+        await capture.RunAsync($"ALTER TABLE items OWNER TO $own; GRANT CREATE ON DATABASE {capture.Name} TO $own");
+        var user = new RemedyDriver(shared.Harness, capture.Name);
+        await shared.Harness.CreateAsync(
+            capture.Name, "postgres", $"from={capture.Database.Address};Username={capture.SlotName}", "tables=public.*", "heartbeat=100ms");
+        await user.ExpectEqualAsync(1);
+
+        await capture.RunAsync("CREATE TABLE more (id int PRIMARY KEY); INSERT INTO more VALUES (1); GRANT SELECT ON more TO $own");
+        await capture.RunAsync((await user.ExpectAsync("ALTER PUBLICATION")).Split(')')[0]);
+
+        await user.ExpectEqualAsync(1, 1);
+    }
+
+    [SkippableFact]
     public async Task A_connector_of_release_1_0_keeps_its_slot_its_publication_and_its_format()
     {
         await using var capture = await CreateAsync(server, shared, """
