@@ -45,12 +45,69 @@ public sealed class EventEncodingTests : IDisposable
     [InlineData("""{"timestamp":"2026-01-05T10:00:00+0200"}""", "2026-01-05T08:00:00.000Z")]
     [InlineData("""{"timestamp":"2026-01-05 10:00:00","sentAt":"0001-01-01T00:00:00Z"}""", "2026-01-05T10:00:00.000Z")]
     [InlineData("""{"timestamp":"2030-01-01T00:00:00Z","sentAt":"2020-01-01T00:00:00Z"}""", "2027-01-05T12:00:00.000Z")]
-    [InlineData("""{"timestamp":1e999}""", "2027-01-05T12:00:00.000Z")]
-    [InlineData("""{"timestamp":"2020-02-02T02:02:02.123456Z"}""", "2020-02-02T02:02:02.123Z")]
-    [InlineData("""{"timestamp":"yesterday","sentAt":{}}""", "2027-01-05T12:00:00.000Z")]
+    [InlineData("""{"timestamp":"2027-01-05T12:01:01Z","sentAt":"2027-01-05T12:01:02Z"}""", "2027-01-05T11:59:59.000Z")]
     [InlineData("""{"timestamp":"1971-01-01T00:00:00Z","sentAt":"9999-01-01T00:00:00Z"}""", "0001-01-01T00:00:00.000Z")]
     public void The_time_is_corrected_for_the_clients_clock(string body, string corrected) =>
         Assert.Equal(corrected, (string?)Single(Encode("page", body))["timestamp"]);
+
+    [Theory]
+    [InlineData("2027-01-05T12:00:00.000Z", "2027-01-05T12:00:00.000Z")]
+    [InlineData("2027-01-05T11:59:59.000Z", "2027-01-05T11:59:59.217Z")]
+    [InlineData("2001-01-01T00:00:00.000Z", "2001-01-01T00:00:01.000Z")]
+    public void The_callers_time_precedes_the_time_that_its_SDK_adds(string called, string sent)
+    {
+        var body = $$"""{"timestamp":"2024-03-01T10:00:00Z","originalTimestamp":"{{called}}","sentAt":"{{sent}}"}""";
+
+        var stored = Single(Encode("page", body));
+
+        Assert.Equal(("2024-03-01T10:00:00.000Z", called), ((string?)stored["timestamp"], (string?)stored["originalTimestamp"]));
+    }
+
+    [Theory]
+    [InlineData("2027-01-05T11:59:58.830Z", "2027-01-05T11:59:59.217Z")]
+    [InlineData("2024-03-01T10:00:00.000Z", "2027-01-05T11:59:25.000Z")]
+    [InlineData("2027-01-05T12:00:01.000Z", "2027-01-05T12:00:02.000Z")]
+    [InlineData("2030-01-01T00:00:00.000Z", "2027-01-05T11:59:59.000Z")]
+    public void The_travel_time_of_a_request_does_not_move_its_events(string time, string sent) =>
+        Assert.Equal(time, (string?)Single(Encode("page", $$"""{"timestamp":"{{time}}","sentAt":"{{sent}}"}"""))["timestamp"]);
+
+    [Theory]
+    [InlineData("analytics-kotlin", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
+    [InlineData("analytics-swift", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
+    [InlineData("Analytics-CSharp", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
+    [InlineData("analytics-swift", "2027-01-06T12:00:00Z", "2027-01-05T12:00:00.000Z")]
+    [InlineData("analytics.js", "2027-01-04T12:00:00Z", "2027-01-05T12:00:00.000Z")]
+    public void A_batch_that_waited_on_a_device_is_not_taken_for_a_slow_clock(string library, string time, string stored)
+    {
+        var context = $$$"""{"os":{"name":"x"},"library":{"version":"1","name":"{{{library}}}"}}""";
+        var batch = $$"""{"batch":[{"type":"page","timestamp":"{{time}}","context":{{context}}}],"sentAt":"{{time}}"}""";
+
+        Assert.Equal(stored, (string?)Single(Encode(null, batch))["timestamp"]);
+    }
+
+    [Theory]
+    [InlineData("'2024-03-01 10:00:00 UTC'", "2024-03-01T10:00:00.000Z")]
+    [InlineData("'2024-03-01 11:00:00.5 +0100'", "2024-03-01T10:00:00.500Z")]
+    [InlineData("'2024-03-01 10:00:00 +0000 UTC'", "2024-03-01T10:00:00.000Z")]
+    [InlineData("'Fri, 01 Mar 2024 10:00:00 GMT'", "2024-03-01T10:00:00.000Z")]
+    [InlineData("'1709287200'", "2024-03-01T10:00:00.000Z")]
+    [InlineData("'1709287200123'", "2024-03-01T10:00:00.123Z")]
+    [InlineData("1709287200.001", "2024-03-01T10:00:00.001Z")]
+    [InlineData("1709287200123456", "2024-03-01T10:00:00.123456Z")]
+    [InlineData("1709287200123456000", "2024-03-01T10:00:00.123456Z")]
+    [InlineData("'2020-02-02T02:02:02.123456Z'", "2020-02-02T02:02:02.123456Z")]
+    [InlineData("'1969-07-20T20:17:40Z'", "1969-07-20T20:17:40.000Z")]
+    [InlineData("-14182940", "1969-07-20T20:17:40.000Z")]
+    public void A_time_arrives_unchanged(string json, string stored) => Assert.Equal(stored, TimestampOf(json));
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("0")]
+    [InlineData("-62135596800")]
+    [InlineData("'1970-01-01T00:00:00Z'")]
+    [InlineData("'0001-01-01T00:00:00+01:00'")]
+    public void The_zero_time_of_a_language_means_the_time_of_arrival(string json) =>
+        Assert.Equal("2027-01-05T12:00:00.000Z", TimestampOf(json));
 
     [Fact]
     public void A_batch_gives_its_events_its_time_and_context()
@@ -75,6 +132,12 @@ public sealed class EventEncodingTests : IDisposable
         { """{"type":"track"}""", "needs its name" },
         { """{"type":"page","userId":{"id":1}}""", "its userId must be a string or a number" },
         { """{"type":"page","properties":"text"}""", "its properties must be an object" },
+        { """{"type":"page","timestamp":"yesterday","sentAt":{}}""", "its timestamp must be a time such as" },
+        { """{"type":"page","timestamp":1e999}""", "its timestamp must be a time" },
+        { """{"type":"page","timestamp":"03/01/2024"}""", "its timestamp must be a time" },
+        { """{"type":"page","timestamp":"20240301"}""", "its timestamp must be a time" },
+        { """{"type":"page","timestamp":"2024-03-01 10:00:00 CST"}""", "its timestamp must be a time" },
+        { """{"type":"page","originalTimestamp":{"seconds":1}}""", "its originalTimestamp must be a time" },
         { Bodies.Event(70_000), "the limit is 65536" },
         { $$$"""{"type":"page","traits":{"a":{{{new string('[', 5000)}}}{{{new string(']', 5000)}}}}}""", "nested 5001 levels deep" },
     };
@@ -134,6 +197,9 @@ public sealed class EventEncodingTests : IDisposable
     }
 
     private static JsonNode Single(RecordSet records) => JsonNode.Parse(Assert.Single(records.All()).Value.Span)!;
+
+    private string? TimestampOf(string json) =>
+        (string?)Single(Encode("page", $$"""{"timestamp":{{json.Replace('\'', '"')}}}"""))["timestamp"];
 
     private RecordSet Encode(string? type, string body) => Encode(type, Encoding.UTF8.GetBytes(body));
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Ingest.Tracking;
 
 /// <summary>Makes a JSON record of each event of a request. No top-level name comes from the client, which could otherwise fill a table
 /// with columns.</summary>
-/// <param name="batchSentAt">SDKs renew it with each attempt, so it takes precedence over an event's own.</param>
+/// <param name="batchSentAt">Most SDKs renew it with each attempt, so it takes precedence over an event's own.</param>
 internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<Guid> newId, DateTime? batchSentAt, BatchContext context)
 {
     public const int EventBytesMax = 64 * ByteSizes.KiB;
@@ -48,7 +48,9 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
     public void Add(scoped in EventFields fields, string? type)
     {
         type ??= TypeOf(fields);
-        if (WhyInvalid(fields, type) is { } reason)
+        var wrongTimestamp = ReadTime(fields, EventField.Timestamp, out var timestamp);
+        var wrongOriginal = ReadTime(fields, EventField.OriginalTimestamp, out var originalTimestamp);
+        if ((WhyInvalid(fields, type) ?? wrongTimestamp ?? wrongOriginal) is { } reason)
         {
             records.Reject(reason, fields.Text);
             return;
@@ -60,7 +62,7 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         _value.Bytes("\""u8);
         for (var field = EventField.Event; field <= EventField.PreviousId; field++) WriteText(field, fields[field]);
         if (fields[EventField.MessageId].IsEmpty) WriteSafeText("messageId"u8, newId().ToString());
-        WriteTimes(fields);
+        WriteTimes(fields, timestamp, originalTimestamp);
         WriteObjects(fields);
         if (origin.Address is not null) WriteSafeText("ip"u8, origin.Address);
         WriteSafeText("writeKey"u8, origin.WriteKey);
@@ -98,9 +100,14 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         }
 
         return null;
-
-        static string Wrong(EventField field, string kind) => $"its {Encoding.UTF8.GetString(EventFields.NameOf(field))} must be {kind}";
     }
+
+    /// <returns>Why the member is invalid, or null.</returns>
+    private static string? ReadTime(scoped in EventFields fields, EventField field, out DateTime? time) =>
+        TimeText.TryRead(fields[field], out time) ? null : Wrong(field, "a time such as 2024-03-01T10:00:00Z, or Unix time");
+
+    private static string Wrong(EventField field, string kind) =>
+        $"its {Encoding.UTF8.GetString(EventFields.NameOf(field))} must be {kind}";
 
     private static ReadOnlySpan<byte> KeyOf(scoped in EventFields fields)
     {
@@ -109,15 +116,14 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         return id is not [(byte)'"', ..] ? id : id.Contains((byte)'\\') ? Encoding.UTF8.GetBytes(fields.StringOf(field)!) : id[1..^1];
     }
 
-    /// <summary>A device's clock may be wrong, but it measures well how long the event has waited there.</summary>
-    private void WriteTimes(scoped in EventFields fields)
+    /// <summary>An event that has both times has its caller's in <c>timestamp</c>, which the device's clock has not set.</summary>
+    private void WriteTimes(scoped in EventFields fields, DateTime? timestamp, DateTime? originalTimestamp)
     {
-        var original = fields.TimeOf(EventField.OriginalTimestamp) ?? fields.TimeOf(EventField.Timestamp);
-        var sent = batchSentAt ?? fields.TimeOf(EventField.SentAt);
-        var corrected = original is null ? origin.ReceivedAt
-            : sent is null ? original.Value
-            : new DateTime(Math.Clamp(origin.ReceivedAt.Ticks - (sent - original).Value.Ticks, 0, origin.ReceivedAt.Ticks));
-        WriteTime("timestamp"u8, corrected);
+        var (original, sent) = (originalTimestamp ?? timestamp, batchSentAt ?? fields.TimeOf(EventField.SentAt));
+        var time = timestamp is not null && originalTimestamp is not null ? timestamp
+            : original is null || sent is null ? original
+            : ClockCorrection.Apply(original.Value, sent.Value, origin, fields[EventField.Context]);
+        WriteTime("timestamp"u8, time ?? origin.ReceivedAt);
         WriteTime("originalTimestamp"u8, original);
         WriteTime("sentAt"u8, sent);
         WriteTime("receivedAt"u8, origin.ReceivedAt);
@@ -163,9 +169,9 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         WriteName(name);
         _value.Bytes("\""u8);
 
-        // The round-trip format is several times faster than a custom one. Only its milliseconds are kept.
+        // The round-trip format is several times faster than a custom one. Tables and databases keep no more than microseconds.
         Check.That(time.Value.TryFormat(_value.GetSpan(40), out _, "O", CultureInfo.InvariantCulture));
-        _value.Advance("2027-01-05T12:00:00.000".Length);
+        _value.Advance(time.Value.Microsecond == 0 ? "2027-01-05T12:00:00.000".Length : "2027-01-05T12:00:00.000000".Length);
         _value.Bytes("Z\""u8);
     }
 

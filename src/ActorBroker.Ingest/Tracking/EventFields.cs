@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -78,18 +77,8 @@ internal readonly ref struct EventFields
     /// <returns>Null unless the member is a string.</returns>
     public string? StringOf(EventField field) => this[field] is [(byte)'"', ..] ? TokenOf(field).GetString() : null;
 
-    /// <summary>Reads a date and time, which is UTC without an offset, or Unix seconds or milliseconds.</summary>
-    /// <returns>Null if the member is absent, is neither, or is the zero of its client's language.</returns>
-    public DateTime? TimeOf(EventField field)
-    {
-        var time = this[field] switch
-        {
-            [(byte)'"', ..] => ParseTime(TokenOf(field)),
-            [>= (byte)'1' and <= (byte)'9', ..] => TokenOf(field).TryGetDouble(out var number) ? UnixTime(number) : default,
-            _ => default,
-        };
-        return time > DateTime.UnixEpoch ? time : null;
-    }
+    /// <returns>Null if the member is absent, or is no time.</returns>
+    public DateTime? TimeOf(EventField field) => TimeText.TryRead(this[field], out var time) ? time : null;
 
     /// <summary>A reader at the first token of a member that is present.</summary>
     public Utf8JsonReader TokenOf(EventField field) => ReaderOf(this[field]);
@@ -100,22 +89,6 @@ internal readonly ref struct EventFields
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         reader.Read();
         return reader;
-    }
-
-    private static DateTime ParseTime(Utf8JsonReader text)
-    {
-        if (text.ValueSpan is [.., (byte)'Z'] && text.TryGetDateTime(out var usual)) return usual;
-
-        const DateTimeStyles AsUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        var beginsWithYear = text.ValueSpan is [_, _, _, _, (byte)'-', ..];
-        return beginsWithYear && DateTime.TryParse(text.GetString(), CultureInfo.InvariantCulture, AsUtc, out var time) ? time : default;
-    }
-
-    private static DateTime UnixTime(double number)
-    {
-        // As milliseconds, a smaller number would be before 1974.
-        var milliseconds = number < 1e11 ? number * 1000 : number;
-        return milliseconds < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTime.UnixEpoch.AddMilliseconds(milliseconds) : default;
     }
 
     private static int IndexOfName(ref Utf8JsonReader reader)

@@ -5,7 +5,8 @@ namespace ActorBroker.Ingest.Tracking;
 /// <summary>What the node knows about a request's events.</summary>
 /// <param name="Address">Null unless the client's address is stored.</param>
 /// <param name="ReceivedAt">In UTC.</param>
-internal sealed record EventOrigin(string WriteKey, string? Address, DateTime ReceivedAt);
+/// <param name="IsRetry">The SDK says that it has tried to send the request before.</param>
+internal sealed record EventOrigin(string WriteKey, string? Address, DateTime ReceivedAt, bool IsRetry = false);
 
 /// <summary>The body of a request in Segment's protocol: one event, or a batch of them.</summary>
 internal sealed class EventRequest

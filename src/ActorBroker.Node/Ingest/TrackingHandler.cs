@@ -26,7 +26,10 @@ internal static class TrackingHandler
         if (!services.HasTopic(topic)) throw services.MissingTopic(topic);
 
         var target = new IngestTarget(topic, EventEncoder.Schema, services.Access.AnonymousCaller(http, ClientId));
-        var origin = new EventOrigin(key.Name, key.StoresAddress ? target.Caller.Address : null, services.Clock.GetUtcNow().UtcDateTime);
+        var origin = new EventOrigin(
+            key.Name, key.StoresAddress ? target.Caller.Address : null,
+            DateTimeOffset.FromUnixTimeMilliseconds(services.Clock.GetUtcNow().ToUnixTimeMilliseconds()).UtcDateTime,
+            IsRetry: http.Request.Headers["X-Retry-Count"] is [not "0"]);
         request.Encode(rate, target, () => events.Encode(request.Records, origin, Guid.NewGuid));
         await request.StoreAsync(target);
     }
