@@ -87,12 +87,97 @@ public sealed class OtlpEncodingTests : IDisposable
         Assert.Equal((7, 6, keys[0]), (keys.Length, keys.Distinct().Count(), keys[1]));
     }
 
+    [Fact]
+    public void An_enumeration_may_be_sent_by_its_name()
+    {
+        var span = Spans($$$"""{{{ValidSpan[..^1]}}},"kind":"SPAN_KIND_CONSUMER","status":{"code":"STATUS_CODE_ERROR"}}""");
+        var logs = Logs("""{"severityNumber":"SEVERITY_NUMBER_WARN"},{"severityNumber":"SEVERITY_NUMBER_FATAL4"},{"severityNumber":"9"}""");
+        var sum = Metrics("""{"sum":{"aggregationTemporality":"AGGREGATION_TEMPORALITY_DELTA","dataPoints":[{}]}}""");
+
+        Assert.Single(RowsOf(OtlpSignal.Spans, span)).Has("kind=consumer", "status=error");
+        Assert.Equal(["13", "24", "9"], RowsOf(OtlpSignal.Logs, logs).Select(row => row["severity_number"]));
+        Assert.Single(RowsOf(OtlpSignal.Metrics, sum)).Has("temporality=delta");
+    }
+
+    [Fact]
+    public void Gos_zero_time_is_no_time()
+    {
+        const string Zero = "11651379494838206464";
+        var logs = RowsOf(OtlpSignal.Logs, Logs($$"""
+            {"timeUnixNano":{{Zero}},"observedTimeUnixNano":1000000000},{"timeUnixNano":{{Zero}},"observedTimeUnixNano":{{Zero}}}
+            """));
+        var span = Spans($$"""{{ValidSpan[..^1]}},"startTimeUnixNano":1000000000,"endTimeUnixNano":{{Zero}}}""");
+        var point = Metrics($$$"""{"gauge":{"dataPoints":[{"timeUnixNano":{{{Zero}}},"startTimeUnixNano":{{{Zero}}} }]}}""");
+
+        logs[0].Has("time=1970-01-01 00:00:01");
+        logs[1].Has("time=2027-01-05 12:00:00", "observed_time=");
+        Assert.Single(RowsOf(OtlpSignal.Spans, span)).Has("duration_ms=0");
+        Assert.Single(RowsOf(OtlpSignal.Metrics, point)).Has("time=2027-01-05 12:00:00", "start_time=");
+    }
+
+    [Fact]
+    public void A_span_keeps_its_end_without_a_start_or_before_it()
+    {
+        var rows = RowsOf(OtlpSignal.Spans, Spans(
+            $$"""{{ValidSpan[..^1]}},"endTimeUnixNano":1000000000}""",
+            $$"""{{ValidSpan[..^1]}},"startTimeUnixNano":1002500000,"endTimeUnixNano":1000000000}"""));
+
+        rows[0].Has("time=1970-01-01 00:00:01", "duration_ms=0");
+        rows[1].Has("duration_ms=-2.5");
+    }
+
+    [Theory]
+    [InlineData("""{"name":"old","intSum":{"dataPoints":[{"value":1}]}}""", "it has intSum instead of gauge, sum")]
+    [InlineData("""{"sum":{"aggregationTemporality":"sometimes","dataPoints":[{}]}}""", "its aggregationTemporality must be")]
+    public void An_invalid_metric_is_reported_and_does_not_cost_its_request(string invalid, string reason)
+    {
+        var records = Encode(OtlpSignal.Metrics, Metrics($$$"""
+            {{{invalid}}},{"name":"empty","metadata":[{"key":"a"}]},{"later":{"a":1},"gauge":{"dataPoints":[{}]}}
+            """));
+
+        Assert.Equal((1, 1), (records.Count, records.Rejected));
+        Assert.Contains(reason, records.FirstReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Items_in_a_retired_field_of_Protobuf_are_not_acknowledged()
+    {
+        var retiredScopes = Field(1, Field(1000, Field(2, [])));
+        var retiredKind = Field(1, Field(2, Field(2, Field(6, Field(1, [])))));
+
+        Assert.Equal(400, Assert.Throws<HttpRefusal>(() => Encode(OtlpSignal.Spans, retiredScopes, isJson: false)).Status);
+        Assert.Equal(1, Encode(OtlpSignal.Metrics, retiredKind, isJson: false).Rejected);
+
+        static byte[] Field(int number, byte[] content)
+        {
+            var bytes = new MemoryStream();
+            using (var output = new CodedOutputStream(bytes))
+            {
+                output.WriteTag(number, WireFormat.WireType.LengthDelimited);
+                output.WriteBytes(ByteString.CopyFrom(content));
+            }
+
+            return bytes.ToArray();
+        }
+    }
+
+    [Fact]
+    public void An_export_without_items_or_with_further_members_is_accepted()
+    {
+        var records = Encode(OtlpSignal.Spans, $$$"""
+            {"resourceSpans":[{"schemaUrl":"a","resource":{"entityRefs":[{}]}},{"scopeSpans":[{"schemaUrl":"a","later":[]}]},
+              {"later":[{}],"scopeSpans":[{"spans":[{{{ValidSpan}}}],"later":[{}]}]}]}
+            """);
+
+        Assert.Equal((1, 0), (records.Count, records.Rejected));
+    }
+
     public static TheoryData<string, string> InvalidSpans => new()
     {
         { "{}", "needs a trace ID of 16 bytes" },
         { "[1,[2]]", "must be an object" },
         { """{"traceId":"W47/95gDgQPSabYzgT/GDA==","events":[{"name":"later"}]}""", "its traceId must be hexadecimal" },
-        { """{"kind":"SPAN_KIND_SERVER"}""", "its kind must be a whole number" },
+        { """{"kind":"STATUS_CODE_OK"}""", "its kind must be a whole number" },
         { """{"events":[{"attributes":{"a":{"b":1}}}],"name":"x"}""", "its attributes must be an array" },
         { WithValue(Nested(32)), "nested more than 32 levels" },
         { WithValue(Nested(2000)), "nested more than 32 levels" },
@@ -132,6 +217,8 @@ public sealed class OtlpEncodingTests : IDisposable
 
     [Theory]
     [InlineData(Bodies.JsonLog, true, "it has no resourceSpans")]
+    [InlineData("""{"resourceSpans":[{"resource":{},"instrumentationLibrarySpans":[{}]}]}""", true, "Spans instead of scopeSpans")]
+    [InlineData("""{"resourceSpans":[{"scopeSpans":[{"logRecords":[{}],"spans":[]}]}]}""", true, "logRecords instead of spans")]
     [InlineData("""{"resourceSpans":[""", true, "not valid JSON")]
     [InlineData("", true, "not valid JSON")]
     [InlineData("""{"resourceSpans":[]}""", false, "Content-Type: application/json")]
@@ -166,6 +253,10 @@ public sealed class OtlpEncodingTests : IDisposable
     private static string Spans(params string[] spans) =>
         $$"""{"resourceSpans":[{"scopeSpans":[{"spans":[{{string.Join(',', spans)}}]}]}]}""";
 
+    private static string Logs(string entries) => $$"""{"resourceLogs":[{"scopeLogs":[{"logRecords":[{{entries}}]}]}]}""";
+
+    private static string Metrics(string metrics) => $$"""{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{{metrics}}]}]}]}""";
+
     private static string WithValue(string value) => $$"""{{ValidSpan[..^1]}},"attributes":[{"key":"a","value":{{value}} }]}""";
 
     private static string Nested(int levels) =>
@@ -174,6 +265,8 @@ public sealed class OtlpEncodingTests : IDisposable
 
     private static Dictionary<string, string>[] RowsOf(OtlpSignal signal, RecordSet records) =>
         AvroRows.Of(signal.Schema.Text, records.All().Select(record => record.Value));
+
+    private Dictionary<string, string>[] RowsOf(OtlpSignal signal, string json) => RowsOf(signal, Encode(signal, json));
 
     private RecordSet Encode(OtlpSignal signal, string json) => Encode(signal, Encoding.UTF8.GetBytes(json), isJson: true);
 

@@ -55,9 +55,8 @@ internal static class AvroOutput
         if (to.Optional(value is not null)) to.ZigZag(value!.Value);
     }
 
-    /// <param name="unixNanoseconds">0 for null.</param>
     public static void OptionalTime(this WireOutput to, ulong unixNanoseconds) =>
-        to.OptionalLong(unixNanoseconds == 0 ? null : (long)(unixNanoseconds / 1000));
+        to.OptionalLong(OtlpRow.IsTime(unixNanoseconds) ? (long)(unixNanoseconds / 1000) : null);
 
     public static void OptionalArray<T>(this WireOutput to, IReadOnlyList<T>? items, Action<WireOutput, T> write)
     {

@@ -11,12 +11,12 @@ internal static class LogEncoder
         Optional("event_name", Text), Optional("trace_id", Text), Optional("span_id", Text), Optional("observed_time", Time));
 
     /// <summary>Each has four numbers, from 1 on. Libraries spell their own texts differently.</summary>
-    private static readonly string[] Severities = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
+    public static readonly string[] Severities = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
 
     public static void Encode(ArraySegment<byte> item, OtlpRow row)
     {
         var log = OtlpRow.Parse(LogRecord.Parser, item);
-        var to = row.Begin(log.TimeUnixNano == 0 ? log.ObservedTimeUnixNano : log.TimeUnixNano);
+        var to = row.Begin(OtlpRow.IsTime(log.TimeUnixNano) ? log.TimeUnixNano : log.ObservedTimeUnixNano);
         to.OptionalString(log.SeverityNumber is >= 1 and <= 24 ? Severities[(log.SeverityNumber - 1) / 4] : null);
         to.ZigZag(log.SeverityNumber);
         to.OptionalString(log.SeverityText);

@@ -11,7 +11,10 @@ namespace ActorBroker.Ingest.Otlp;
 /// <summary>The records of a metric's data points. The key is a hash of the series, so that its points stay in order.</summary>
 internal static class MetricEncoder
 {
+    public const string KindNames = "gauge, sum, histogram, exponentialHistogram and summary";
+
     private const string Number = AvroFields.Double;
+    private const int MetadataField = 12;
 
     public static readonly RecordSchema Schema = SchemaOf(
         "DataPoint", Field("name", Text), Field("kind", Text), Optional("unit", Text), Optional("description", Text),
@@ -36,7 +39,11 @@ internal static class MetricEncoder
     public static void Encode(ArraySegment<byte> metric, OtlpRow row)
     {
         var points = WireField.Of(metric).LastOrDefault(field => Kinds.ContainsKey(field.Number));
-        if (!Kinds.TryGetValue(points.Number, out var kind)) return;
+        if (!Kinds.TryGetValue(points.Number, out var kind))
+        {
+            if (WireField.Of(metric).Any(IsUnknownKind)) throw new FormatException($"its kind is none of {KindNames}");
+            return;
+        }
 
         var shared = SharedFields(metric, kind.Name, points.Bytes);
         var metricHash = (long)XxHash3.HashToUInt64(WireField.Find(metric, Metric.NameFieldNumber).Bytes, row.OriginHash);
@@ -54,6 +61,9 @@ internal static class MetricEncoder
             row.Add(series);
         }
     }
+
+    private static bool IsUnknownKind(WireField field) =>
+        field is { Number: > Metric.UnitFieldNumber and not MetadataField, Bytes.Count: > 0 };
 
     private static WireOutput SharedFields(ArraySegment<byte> metric, string kind, ArraySegment<byte> points)
     {

@@ -22,7 +22,14 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
     private static readonly MessageDescriptor[] Items =
     [
         LogRecord.Descriptor, TraceSpan.Descriptor, NumberPoint.Descriptor, HistogramPoint.Descriptor, ExponentialPoint.Descriptor,
-        SummaryPoint.Descriptor,
+        SummaryPoint.Descriptor, Metric.Descriptor,
+    ];
+
+    /// <summary>The messages around the items, whose field 2 has the next level.</summary>
+    private static readonly MessageDescriptor[] Envelopes =
+    [
+        ResourceLogs.Descriptor, ScopeLogs.Descriptor, ResourceSpans.Descriptor, ScopeSpans.Descriptor, ResourceMetrics.Descriptor,
+        ScopeMetrics.Descriptor,
     ];
 
     private static readonly FrozenDictionary<MessageDescriptor, (byte[] Name, FieldDescriptor Field)[]> Fields =
@@ -79,6 +86,20 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
         return null;
     }
 
+    /// <param name="reader">A copy, at the name of an unknown member.</param>
+    /// <returns>That name, if the member has the shape of the next level: a metric's object of points, or an envelope's array.</returns>
+    private static string? NameIfContent(Utf8JsonReader reader, MessageDescriptor message)
+    {
+        if (message != Metric.Descriptor && !Envelopes.Contains(message)) return null;
+
+        var name = reader;
+        var start = message == Metric.Descriptor ? JsonTokenType.StartObject : JsonTokenType.StartArray;
+        return reader.Read() && reader.TokenType == start && reader.Read()
+            && reader.TokenType is JsonTokenType.PropertyName or JsonTokenType.StartObject
+                ? name.GetString()
+                : null;
+    }
+
     private static FormatException Wrong(FieldDescriptor field, string kind) => new($"its {field.JsonName} must be {kind}");
 
     /// <summary>Numbers may be in quotes, as 64-bit integers and NaN usually are.</summary>
@@ -95,10 +116,12 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
         if (reader.TokenType != JsonTokenType.StartObject) throw new FormatException($"each {message.Name} must be an object");
         if (depth > MessageDepthMax) throw OtlpRow.TooDeep();
 
-        var hasIgnored = false;
+        var (hasIgnored, hasContent) = (false, false);
+        string? otherContent = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var field = FindField(ref reader, message);
+            if (field is null) otherContent ??= NameIfContent(reader, message);
             reader.Read();
             hasIgnored |= field is null;
             if (field is null || reader.TokenType == JsonTokenType.Null)
@@ -107,23 +130,30 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
             }
             else if (field.IsRepeated)
             {
-                WriteElements(ref reader, field, depth);
+                hasContent |= WriteElements(ref reader, field, depth);
             }
             else
             {
+                hasContent |= message == Metric.Descriptor && field.FieldType == FieldType.Message;
                 WriteField(ref reader, field, depth);
             }
         }
 
-        return hasIgnored;
+        if (otherContent is null || hasContent) return hasIgnored;
+
+        // Early versions of OTLP had other names, whose items would be acknowledged and lost.
+        var expected = message == Metric.Descriptor ? MetricEncoder.KindNames : message.Fields[2].JsonName;
+        throw new FormatException($"it has {MessageFormat.Shorten(otherContent, 100)} instead of {expected}");
     }
 
-    private void WriteElements(ref Utf8JsonReader reader, FieldDescriptor field, int depth)
+    /// <returns>Whether there were any.</returns>
+    private bool WriteElements(ref Utf8JsonReader reader, FieldDescriptor field, int depth)
     {
         if (reader.TokenType != JsonTokenType.StartArray) throw Wrong(field, "an array");
 
         var areItems = field.FieldType == FieldType.Message && Items.Contains(field.MessageType);
-        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        var hasElements = false;
+        for (; reader.Read() && reader.TokenType != JsonTokenType.EndArray; hasElements = true)
         {
             var (elementStart, outputStart) = (reader.TokenStartIndex, _output.Length);
             var elementDepth = reader.CurrentDepth;
@@ -139,6 +169,8 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
                 records.Reject(cause.Message);
             }
         }
+
+        return hasElements;
     }
 
     private void WriteField(ref Utf8JsonReader reader, FieldDescriptor field, int depth)
@@ -218,6 +250,10 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
                 break;
             case FieldType.UInt64:
                 _output.Varint(NumberOf<ulong>(ref reader, field));
+                break;
+            case FieldType.Int32
+                when reader.TokenType == JsonTokenType.String && EnumNames.TryFind(field, reader.GetString()!, out var number):
+                _output.Varint((ulong)number);
                 break;
             default:
                 _output.Varint((ulong)NumberOf<long>(ref reader, field));

@@ -6,7 +6,7 @@ namespace ActorBroker.Ingest.Otlp;
 /// <summary>Flattens an export into one record for each log entry, span or data point.</summary>
 internal static class OtlpRequest
 {
-    private const int ResourcesField = 1, OriginField = 1, ChildrenField = 2;
+    private const int ResourcesField = 1, OriginField = 1, ChildrenField = 2, SchemaUrlField = 3;
 
     /// <param name="body">JSON is changed in place.</param>
     /// <param name="receivedAt">The time of an item that has none.</param>
@@ -20,6 +20,7 @@ internal static class OtlpRequest
         {
             foreach (var resource in WireField.All(request, ResourcesField))
             {
+                RequireKnownScopes(resource);
                 row.SetResource(OtlpRow.Parse(Resource.Parser, WireField.Find(resource, OriginField).Bytes));
                 foreach (var scope in WireField.All(resource, ChildrenField))
                 {
@@ -36,6 +37,18 @@ internal static class OtlpRequest
         catch (FormatException cause)
         {
             throw HttpRefusal.BadRequest($"A resource or a scope cannot be stored, because {cause.Message}.");
+        }
+    }
+
+    /// <summary>OTLP has retired a field for scopes, whose items would be acknowledged and lost.</summary>
+    private static void RequireKnownScopes(ArraySegment<byte> resource)
+    {
+        if (WireField.All(resource, ChildrenField).Any()) return;
+
+        var other = WireField.Of(resource).FirstOrDefault(field => field is { Number: > SchemaUrlField, Bytes.Count: > 0 });
+        if (other.Number > 0)
+        {
+            throw new FormatException($"it has field {other.Number} instead of {ChildrenField}. Use an exporter for OTLP 1");
         }
     }
 }

@@ -57,6 +57,9 @@ internal sealed class OtlpRow : IDisposable
 
     public static bool IsValidId(ByteString id, int size) => id.Length == size && id.Span.ContainsAnyExcept((byte)0);
 
+    /// <summary>An exporter without a time sends 0, or its language's zero time, which is negative in Go.</summary>
+    public static bool IsTime(ulong unixNanoseconds) => (long)unixNanoseconds > 0;
+
     public static FormatException TooDeep() => new($"a value is nested more than {RecordSet.DepthMax} levels deep");
 
     public void SetResource(Resource resource)
@@ -93,12 +96,12 @@ internal sealed class OtlpRow : IDisposable
         }
     }
 
-    /// <param name="unixNanoseconds">0: the time of arrival.</param>
+    /// <param name="unixNanoseconds">The time of arrival replaces one that is no time.</param>
     /// <returns>The output for the signal's own fields.</returns>
     public WireOutput Begin(ulong unixNanoseconds)
     {
         _value.Length = 0;
-        _value.ZigZag(unixNanoseconds == 0 ? _receivedMicroseconds : (long)(unixNanoseconds / 1000));
+        _value.ZigZag(IsTime(unixNanoseconds) ? (long)(unixNanoseconds / 1000) : _receivedMicroseconds);
         _value.Bytes(_service.Written);
         return _value;
     }

@@ -21,10 +21,10 @@ internal static class SpanEncoder
         }
 
         var (start, end) = (span.StartTimeUnixNano, span.EndTimeUnixNano);
-        var to = row.Begin(start);
+        var to = row.Begin(OtlpRow.IsTime(start) ? start : end);
         to.String(span.Name);
         to.OptionalString(span.Kind switch { 1 => "internal", 2 => "server", 3 => "client", 4 => "producer", 5 => "consumer", _ => null });
-        to.Double(start == 0 || end < start ? 0 : (end - start) / 1e6);
+        to.Double(OtlpRow.IsTime(start) && OtlpRow.IsTime(end) ? ((long)end - (long)start) / 1e6 : 0);
         to.String(span.Status?.Code switch { 1 => "ok", 2 => "error", _ => "unset" });
         to.OptionalString(span.Status?.Message);
         to.OptionalId(span.TraceId, OtlpRow.TraceIdBytes);

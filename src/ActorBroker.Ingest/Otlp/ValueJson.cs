@@ -86,8 +86,11 @@ internal static class ValueJson
         json.WriteDouble(value);
     }
 
-    public static void WriteTime(this Utf8JsonWriter json, ulong unixNanoseconds) =>
-        json.WriteString("time", DateTime.UnixEpoch.AddTicks((long)(unixNanoseconds / TimeSpan.NanosecondsPerTick)));
+    public static void WriteTime(this Utf8JsonWriter json, ulong unixNanoseconds)
+    {
+        var ticks = OtlpRow.IsTime(unixNanoseconds) ? (long)unixNanoseconds / TimeSpan.NanosecondsPerTick : 0;
+        json.WriteString("time", DateTime.UnixEpoch.AddTicks(ticks));
+    }
 
     /// <summary>Writes those of the two that are present.</summary>
     public static void WriteIds(this Utf8JsonWriter json, ByteString traceId, ByteString spanId)
