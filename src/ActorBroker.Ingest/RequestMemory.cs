@@ -5,7 +5,8 @@ namespace ActorBroker.Ingest;
 
 /// <summary>The buffers of one request, which count against the <see cref="MemoryBudget"/> until it is disposed.</summary>
 /// <remarks>Owner: the request; one thread at a time.</remarks>
-internal sealed class RequestMemory(MemoryBudget budget) : IDisposable
+/// <param name="sender">A hash of the request's sender.</param>
+internal sealed class RequestMemory(MemoryBudget budget, int sender = 0) : IDisposable
 {
     /// <summary>Larger buffers are left to the garbage collector, because the pool would keep one of each size for each thread.</summary>
     private const int PooledBytesMax = ByteSizes.MiB;
@@ -26,11 +27,11 @@ internal sealed class RequestMemory(MemoryBudget budget) : IDisposable
                 $"The request and its records need more than {MessageFormat.Size(BytesMax)} of memory. Send fewer items at a time.");
         }
 
-        if (!budget.TryTake(bytes, _taken + bytes))
+        if (!budget.TryTake(bytes, _taken + bytes, sender))
         {
             throw new HttpRefusal(
                 (int)HttpStatusCode.ServiceUnavailable,
-                "Other requests use all memory of this port (broker.ingest.memory-max). Send it again.");
+                "Other requests use all memory that this port has for this sender (broker.ingest.memory-max). Send it again.");
         }
 
         _taken += bytes;
@@ -40,7 +41,7 @@ internal sealed class RequestMemory(MemoryBudget budget) : IDisposable
     {
         Check.That(bytes <= _taken);
         _taken -= bytes;
-        budget.Release(bytes);
+        budget.Release(bytes, sender);
     }
 
     /// <returns>A buffer of at least that size, with any content.</returns>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
-using ActorBroker.Limits;
 using ActorBroker.Security.Access;
 using Microsoft.AspNetCore.Http;
 using static Microsoft.AspNetCore.Http.StatusCodes;
@@ -24,7 +23,7 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
     private readonly FrozenDictionary<string, WriteKeyRate> _keys =
         node.Settings.Ingest.WriteKeys.ToFrozenDictionary(key => key.Key, key => new WriteKeyRate(key.Value, clock));
 
-    private readonly RateBudget _verifications = new(VerificationsPerSecond);
+    private readonly FairBudget _verifications = new(VerificationsPerSecond, clock);
 
     /// <summary>By a keyed hash of the credentials: the user's signing key at their verification. It changes with the
     /// password.</summary>
@@ -52,6 +51,8 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
                 : $"The write key is unknown. Use one of the node's {WriteKey.Path}.");
         }
 
+        http.Features.Set(rate.Key);    // for Sender.Of
+
         // A beacon's origin is "null" if its page sends no referrer. Origins only keep other sites' pages from using a key by accident.
         if (http.Request.Headers.Origin is [{ } origin and not "null"] && !rate.Key.Allows(origin))
         {
@@ -73,7 +74,7 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
         var address = HttpAuthentication.AddressOf(http);
         var caller = BasicAuth.Read(http.Request.Headers.Authorization) is ({ } user, var password)
             && !HttpAuthentication.IsUnsecured(node, address)
-                ? VerifyPassword(user, password, address)
+                ? VerifyPassword(user, password, address, Sender.Of(http))
                 : await HttpAuthentication.AuthenticateAsync(node, Otlp, http);
         return caller.User == ClientPermissions.Anonymous && WhyKeyIsNeeded(http, address) is { } why
             ? throw new HttpRefusal(Status401Unauthorized, $"{why} Send a write key that has an otlp-prefix, in the header {KeyHeader}.")
@@ -89,7 +90,7 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
         return _keys.Count == 0 || isLocal ? null : "This port has write keys, so only the node's own machine may send OTLP anonymously.";
     }
 
-    private HttpCaller VerifyPassword(string user, string password, string address)
+    private HttpCaller VerifyPassword(string user, string password, string address, Sender sender)
     {
         var hash = Convert.ToHexString(HMACSHA256.HashData(_hashKey, Encoding.UTF8.GetBytes($"{user}:{password}")));
         var signingKey = node.Clients.Sasl!.Users.SigningKeyOf(user);
@@ -98,13 +99,12 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
             return HttpCaller.Admit(node, Otlp.Name, new UserIdentity(user), address, "Basic");
         }
 
-        var now = clock.GetElapsedTime(0);
-        if (_verifications.DebtAt(now) > TimeSpan.Zero)
+        if (_verifications.WaitOf(sender, 1) > TimeSpan.Zero)
         {
             throw new HttpRefusal(Status429TooManyRequests, $"This port verifies {VerificationsPerSecond} passwords a second. Try again.");
         }
 
-        _verifications.Spend(1, now);
+        _verifications.Spend(sender, 1);
         var caller = HttpCaller.LogIn(node, Otlp.Name, user, password, address, "Basic");
         if (_verified.Count >= RememberedPasswordsMax) _verified.Clear();
         if (signingKey is not null) _verified[hash] = signingKey;

@@ -51,7 +51,8 @@ internal sealed class IngestPipeline : IDisposable
     /// <param name="handle">Reads, encodes and stores the request. It refuses it with <see cref="HttpRefusal"/>.</param>
     public async Task<IngestOutcome> ServeAsync(HttpContext http, string protocol, Func<IngestRequest, Task> handle)
     {
-        var (services, memory) = (Volatile.Read(ref _services), new RequestMemory(_memory));
+        var services = Volatile.Read(ref _services);
+        var memory = new RequestMemory(_memory, HashCode.Combine(Sender.Of(http)));
         IngestRequest? request = null;
         IngestOutcome outcome;
         Interlocked.Increment(ref _openRequests);

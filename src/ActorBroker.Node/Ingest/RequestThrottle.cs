@@ -1,10 +1,9 @@
-using ActorBroker.Limits;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
 
 /// <summary>Slows down requests that no write key or quota pays for, such as refused ones, once they exceed a rate. A flood of them thus
-/// takes little CPU time from the node's other clients.</summary>
+/// takes little CPU time from the node's other clients. Only senders above an equal part of the rate pause.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
 {
@@ -13,7 +12,7 @@ internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
 
-    private readonly RateBudget _budget = new(requestsPerSecond);
+    private readonly FairBudget _budget = new(requestsPerSecond, clock);
 
     /// <summary>Counts the requests with a large body instead. Any client can declare one without sending it, so such a request must not
     /// use up a budget that legitimate clients share.</summary>
@@ -30,10 +29,10 @@ internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
             return;
         }
 
-        var now = clock.GetElapsedTime(0);
-        var pause = TimeSpan.FromTicks(Math.Min(_budget.DebtAt(now).Ticks, PauseMax.Ticks));
         var bodyBytes = Math.Min(Math.Max(decompressedBytes, http.Request.ContentLength ?? 0), 4 * ByteSizes.MiB);
-        if (pause < PauseMax) _budget.Spend(1 + (bodyBytes / BytesPerRequest), now);
+        var (sender, cost) = (Sender.Of(http), 1 + (bodyBytes / BytesPerRequest));
+        var pause = TimeSpan.FromTicks(Math.Min(_budget.WaitOf(sender, cost).Ticks, PauseMax.Ticks));
+        if (pause < PauseMax) _budget.Spend(sender, cost);
         if (pause == TimeSpan.Zero) return;
 
         var aborted = http.Features.Get<LingeringInput>()?.Closed ?? http.RequestAborted;
