@@ -87,6 +87,30 @@ public sealed class TrackingTests : IAsyncLifetime
         (await _node.GetAsync("/topics/clicks/keys/a?writeKey=shop", ("Origin", Shop))).Is(403);
     }
 
+    [Theory]
+    [InlineData("/v1/projects/shop/settings", "shop")]
+    [InlineData("/projects/typo/settings", "typo")]
+    public async Task An_SDKs_settings_enable_its_destination_and_name_no_other_host(string path, string key)
+    {
+        var settings = (await _node.SendAsync(new(HttpMethod.Get, _node.Url + path))).Is(200).Json;
+
+        Assert.Equal($$$"""{"Segment.io":{"apiKey":"{{{key}}}"}}""", settings["integrations"]!.ToJsonString());
+        Assert.Equal(0, (int)settings["metrics"]!["sampleRate"]!);
+    }
+
+    [Fact]
+    public async Task A_batch_that_is_sent_again_keeps_its_times()
+    {
+        const string Time = "2026-03-01T10:00:00.000Z";
+        const string Stored = $$"""{"batch":[{"type":"page","timestamp":"{{Time}}"}],"sentAt":"{{Time}}","writeKey":"shop"}""";
+
+        (await _node.PostAsync("/v1/b", Stored, ("X-Retry-Count", "7"))).Is(200);
+        (await _node.PostAsync("/v1/b", Stored, ("X-Retry-Count", "0"))).Is(200);
+
+        var events = await _node.EventsAsync("clicks");
+        Assert.Equal([Time, $"{events[1]["receivedAt"]}"], events.Select(each => $"{each["timestamp"]}"));
+    }
+
     [Fact]
     public async Task The_address_is_stored_only_on_request()
     {

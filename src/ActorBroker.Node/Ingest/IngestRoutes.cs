@@ -7,7 +7,7 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace ActorBroker.Node;
 
-/// <summary>The routes of the ingest port, and their responses. No route reads anything, uses a cookie, or redirects, which Segment's SDKs
+/// <summary>The routes of the ingest port, and their responses. No route reads a topic, uses a cookie, or redirects, which Segment's SDKs
 /// would take for success.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class IngestRoutes
@@ -50,8 +50,15 @@ internal sealed class IngestRoutes
     {
         var (request, headers) = (http.Request, http.Response.Headers);
         AllowOrigin(request, headers);
-        var route = _routes.GetValueOrDefault(request.Path.Value!.Replace("//", "/", StringComparison.Ordinal).TrimEnd('/'));
+        var path = request.Path.Value!.Replace("//", "/", StringComparison.Ordinal).TrimEnd('/');
+        var route = _routes.GetValueOrDefault(path);
         if (route is not null && HttpMethods.IsPost(request.Method)) return route(http);
+
+        if (HttpMethods.IsGet(request.Method) && SdkSettings.KeyIn(path) is { } key)
+        {
+            _keyless.Count(http);
+            return RespondAsync(http, Status200OK, Json, ToJson(SdkSettings.Of(key)));
+        }
 
         if (HttpMethods.IsOptions(request.Method))
         {
