@@ -107,6 +107,9 @@ internal sealed class IngestServer : IAsyncDisposable
         {
             // The requests limit their bodies. At Kestrel's limit, the connection would close before the client has read the reason.
             (server.AddServerHeader, server.Limits.MaxRequestBodySize) = (false, null);
+
+            // HAProxy and Envoy terminate TLS, but pass on the scheme https. Nothing on these ports trusts the scheme.
+            server.AllowAlternateSchemes = true;
             var http2 = server.Limits.Http2;
             (http2.InitialConnectionWindowSize, http2.InitialStreamWindowSize) = (WindowBytes, WindowBytes);
             http2.MaxStreamsPerConnection = StreamsMax;

@@ -27,6 +27,22 @@ public sealed class OtlpExporterTests
         OneOfThree(metrics["size"]).Has("count=3", "max=7", "scale=0", "zero_count=1", "positive_offset=1", "positive_counts=[1,1]");
     }
 
+    [SkippableFact]
+    public async Task All_three_pass_an_HAProxy_that_terminates_TLS()
+    {
+        await Task.WhenAll(JavaScript.Packages.RequireAsync(), HAProxy.Program.RequireAsync());
+        await using var node = await IngestNode.StartAsync("broker.http.proxies = \"127.0.0.1\"");
+        using var terminal = new Terminal { Variables = { ["NODE_PATH"] = JavaScript.Modules } };
+        await using var proxy = await HAProxy.StartAsync(terminal, node);
+        terminal.Variables["OTEL_EXPORTER_OTLP_CERTIFICATE"] = terminal.PathOf("proxy.crt");
+
+        await terminal.RunAsync($"node '{JavaScript.PathOf("exporters.js")}' {proxy.Url} {proxy.Url}");
+
+        OneOfThree(await node.RowsAsync("otel.spans"));
+        OneOfThree(await node.RowsAsync("otel.logs"));
+        OneOfThree((await node.RowsAsync("otel.metrics")).Where(row => row["name"] == "load"));
+    }
+
     private static Dictionary<string, string> OneOfThree(IEnumerable<Dictionary<string, string>> rows)
     {
         Assert.Equal(3, rows.Count());
