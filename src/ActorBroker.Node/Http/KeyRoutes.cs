@@ -80,10 +80,8 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         var (topic, request) = (context.Parameter("topic"), context.Request);
         TopicsRoute.DemandWrite(node.Services, caller, topic);
         PostedRecords.RefuseOthers(request.Query, "header", KeyPath.Hex);
-        var headers = new QueryCollection(request.Query.Where(each => each.Key != KeyPath.Hex).ToDictionary());
-        var record = PostedRecords.ParseSingle(topic, headers, body);
-        var key = KeyPath.KeyOf(context, fromEnd: 1);
-        return AppendAsync(context, caller, record with { Key = key, Value = HttpMethods.IsPut(request.Method) ? body : null }, ct);
+        var (headers, key) = (PostedRecords.HeadersOf(request), KeyPath.KeyOf(context, fromEnd: 1));
+        return AppendAsync(context, caller, new(topic, key, HttpMethods.IsPut(request.Method) ? body : null) { Headers = headers }, ct);
     }
 
     /// <summary><c>POST /topics/orders?key=17</c> with a condition.</summary>
@@ -92,7 +90,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         var (topic, query) = (context.Parameter("topic"), context.Request.Query);
         TopicsRoute.DemandWrite(node.Services, caller, topic);
         return query.ContainsKey("key") && !query.ContainsKey("batch") && !query.ContainsKey("partition")
-            ? AppendAsync(context, caller, PostedRecords.ParseSingle(topic, query, body), ct)
+            ? AppendAsync(context, caller, PostedRecords.ParseSingle(topic, context.Request, body), ct)
             : throw HttpRefusal.BadRequest("If-Match and If-None-Match need one record with a key, without batch and partition.");
     }
 

@@ -1,9 +1,12 @@
 using System.Globalization;
+using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using ActorBroker.Log;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
 using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
 
 namespace ActorBroker.Node;
@@ -15,17 +18,22 @@ internal static class PostedRecords
     private const string Form = """Send [{"key": …, "value": …, "headers": {…}, "partition": 0}, …], where only value is needed.""";
 
     /// <summary>Parses one record: the body is its value, and the query has the other fields.</summary>
-    public static Record ParseSingle(string topic, IQueryCollection query, byte[] body)
+    public static Record ParseSingle(string topic, HttpRequest request, byte[] body)
     {
+        var (query, keys) = (request.Query, BytesOf(request.QueryString, "key"));
         RefuseOthers(query, "key", "header", "partition", "batch");
-        return new(topic, (string?)query["key"] is { } key ? Encoding.UTF8.GetBytes(key) : null, body)
+        if (keys.Count > 1) throw HttpRefusal.BadRequest($"The query has {keys.Count} keys. Give one key, or send a batch.");
+
+        return new(topic, keys.FirstOrDefault(), body)
         {
-            Headers = [.. query["header"].Select(HeaderOf)],
+            Headers = HeadersOf(request),
             Partition = (string?)query["partition"] is not { } text ? null
                 : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) ? partition
                 : throw HttpRefusal.BadRequest($"partition={text} is not a number. Give one, or leave it out."),
         };
     }
+
+    public static RecordHeader[] HeadersOf(HttpRequest request) => [.. BytesOf(request.QueryString, "header").Select(HeaderOf)];
 
     /// <summary>Parses a body that is a JSON array of records.</summary>
     public static List<Record> Batch(string topic, IQueryCollection query, byte[] body)
@@ -66,10 +74,30 @@ internal static class PostedRecords
         }
     }
 
-    private static RecordHeader HeaderOf(string? text) =>
-        text?.Split(':', 2) is [var name, var value]
-            ? new(name, Encoding.UTF8.GetBytes(value))
-            : throw HttpRefusal.BadRequest($"header={text} has no value. Write header=name:value.");
+    /// <summary>The values of a parameter. The server's own decoding leaves %ff as it is, because that byte is not UTF-8.</summary>
+    private static List<byte[]> BytesOf(QueryString query, string name)
+    {
+        List<byte[]> values = [];
+        foreach (var parameter in new QueryStringEnumerable(query.Value))
+        {
+            if (!parameter.DecodeName().Span.Equals(name, StringComparison.OrdinalIgnoreCase)) continue;
+            var escaped = Encoding.UTF8.GetBytes(parameter.EncodedValue.ToString());
+            values.Add(WebUtility.UrlDecodeToBytes(escaped, 0, escaped.Length));
+        }
+
+        return values;
+    }
+
+    private static RecordHeader HeaderOf(byte[] text)
+    {
+        var colon = text.AsSpan().IndexOf((byte)':');
+        if (colon < 0) throw HttpRefusal.BadRequest($"header={Encoding.UTF8.GetString(text)} has no value. Write header=name:value.");
+
+        var name = Encoding.UTF8.GetString(text, 0, colon);
+        return Utf8.IsValid(text.AsSpan(0, colon))
+            ? new(name, text[(colon + 1)..])
+            : throw HttpRefusal.BadRequest($"The header name {name} is not UTF-8. Only its value may have any bytes.");
+    }
 
     private static Record Read(string topic, JsonElement item, bool isBase64)
     {

@@ -28,7 +28,7 @@ internal sealed class TopicsRoute(NodeServices node, BrokerClient client)
     {
         var (known, query) = (Admit(caller, topic), context.Request.Query);
         var isBatch = query.ContainsKey("batch");
-        var records = isBatch ? PostedRecords.Batch(topic, query, body) : [PostedRecords.ParseSingle(topic, query, body)];
+        var records = isBatch ? PostedRecords.Batch(topic, query, body) : [PostedRecords.ParseSingle(topic, context.Request, body)];
         var partitions = known ?? node.DefaultPartitions;
         if (records.Find(record => record.Partition < 0 || record.Partition >= partitions).Partition is { } wrong)
         {
