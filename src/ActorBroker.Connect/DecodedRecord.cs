@@ -16,6 +16,12 @@ internal sealed record DecodedRecord(byte[]? Key, byte[]? Value, DataType? KeyTy
     /// <remarks>Reported only if the sink reads the decoded content, because some sinks need only the bytes.</remarks>
     public Exception? Failure { get; init; }
 
+    /// <summary>Set if the record is an event of a built-in sink; see <see cref="EventRows"/>.</summary>
+    public TopicMode? Mode { get; init; }
+
+    /// <summary>The event's key repeats a value that the transforms have removed.</summary>
+    public bool HidesKey { get; init; }
+
     /// <summary>The <see cref="JsonNulls"/> of a value with a schema.</summary>
     private string[] TypedJsonNulls { get; init; } = [];
 
@@ -45,6 +51,8 @@ internal sealed record DecodedRecord(byte[]? Key, byte[]? Value, DataType? KeyTy
     }
 
     public ImmutableDictionary<string, DataType> ColumnTypesOfKey() => ColumnsOf(KeyType);
+
+    public ImmutableDictionary<string, DataType> ColumnTypesOfValue() => ColumnsOf(ValueType);
 
     /// <summary>Omits properties that the schema leaves untyped: they are treated as schemaless JSON, not as JSON columns.</summary>
     private static ImmutableDictionary<string, DataType> ColumnsOf(DataType? row) => row is null ? [] : Columns.GetValue(row, type => type

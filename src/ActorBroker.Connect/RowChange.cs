@@ -28,6 +28,12 @@ public sealed record RowChange(
     /// <summary>See <see cref="DecimalKeys"/>. Set only for a keyed store.</summary>
     internal bool HasDecimalKey { get; init; }
 
+    /// <summary>See <see cref="EventRows"/>.</summary>
+    internal bool IsEvent { get; init; }
+
+    /// <summary>The only field of a <see cref="Key"/> that is a text.</summary>
+    internal const string TextKey = "_key";
+
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";
 
@@ -80,6 +86,7 @@ public sealed record RowChange(
     internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, DecodedRecord content, bool marksJsonNulls, out string problem)
     {
         problem = "";
+        if (content.Mode is not null) return ReadEvent(record, content, marksJsonNulls, out problem);
         var key = KeyOf(record, content.Key);
         if (content.Value is null) return new(record, RowAction.Delete, key, [], []) { Types = content.ColumnTypes(isEnvelope: false) };
         if (JsonText.ObjectOf(content.Value, out problem) is not { } value) return null;
@@ -134,6 +141,24 @@ public sealed record RowChange(
         return [.. names.Select(name => $"{name}")];
     }
 
+    /// <returns>Null unless the key is a JSON object with fields.</returns>
+    internal static JsonObject? FieldsOfKey(byte[]? key) =>
+        key is [(byte)'{', ..] && JsonText.ObjectOf(key, out _) is { Count: > 0 } fields ? fields : null;
+
+    internal static string TextOfKey(byte[] key) =>
+        Utf8.IsValid(key) && !key.Contains((byte)0) ? Encoding.UTF8.GetString(key) : $"\\x{Convert.ToHexStringLower(key)}";
+
+    private static RowChange? ReadEvent(
+        ConsumeResult<byte[], byte[]> record, DecodedRecord content, bool marksJsonNulls, out string problem)
+    {
+        if (content.Value is null) return EventRows.Read(record, content, null, out problem);
+        if (JsonText.ObjectOf(content.Value, out problem) is not { } value) return null;
+        var jsonNulls = marksJsonNulls ? content.JsonNullsWith(record.Headers) : [];
+        JsonNulls.Mark(value, jsonNulls);
+        var row = EventRows.Read(record, content, value, out problem);
+        return row is null || jsonNulls is [] ? row : row with { HasJsonNulls = true };
+    }
+
     /// <summary>A row with a schema cannot leave a field out: it has a null or Debezium's placeholder instead.</summary>
     private static string[] RemoveUnchanged(JsonObject row, ImmutableDictionary<string, DataType> types)
     {
@@ -144,11 +169,7 @@ public sealed record RowChange(
     }
 
     private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record, byte[]? key) =>
-        key is [(byte)'{', ..] && JsonText.ObjectOf(key, out _) is { Count: > 0 } fields ? fields : new()
-        {
-            ["_key"] = key is null ? $"{record.TopicPartition}@{record.Offset}"
-                : Utf8.IsValid(key) && !key.Contains((byte)0) ? Encoding.UTF8.GetString(key) : $"\\x{Convert.ToHexStringLower(key)}",
-        };
+        FieldsOfKey(key) ?? new() { [TextKey] = key is null ? $"{record.TopicPartition}@{record.Offset}" : TextOfKey(key) };
 
     internal RowChange RenameField(string old, string name)
     {

@@ -12,6 +12,9 @@ public abstract class SinkConnector : Connector
     /// row may not exist.</summary>
     public virtual bool KeepsCurrentRows => false;
 
+    /// <summary>Null for a sink that treats events and rows alike.</summary>
+    internal virtual Running.TopicModes? Modes => null;
+
     /// <summary>False skips decoding, for a sink that only passes bytes through.</summary>
     internal virtual bool DecodesRecords => true;
 
@@ -55,10 +58,11 @@ public abstract class SinkConnector : Connector
         StateEditor sinkState, IGrouping<string, TopicPartition> target, CancellationToken ct) =>
         Task.FromResult<Running.RowWait?>(null);
 
-    /// <summary>Release 1.0 stored no task count.</summary>
     internal sealed override void Migrate(StateEditor state, StateView old)
     {
+        // Release 1.0 stored no task count.
         if (!old.IsEmpty && !state.Has(SinkState.Tasks)) state[SinkState.IsOfFirstRelease] = true;
+        if (Modes is not null) Running.TopicModes.Migrate(state, old);
     }
 }
 

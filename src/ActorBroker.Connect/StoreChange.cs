@@ -23,7 +23,7 @@ internal sealed record StoreChange(string Target, RowChange Row, DecodedRecord C
             else if (RowChange.Read(record, isOpaque ? content with { Value = null } : content, marksJsonNulls: true, out var problem)
                 is { } row)
             {
-                yield return new(batch.TargetOf(record), isOpaque ? row with { Action = RowAction.Upsert } : row, content)
+                yield return new(batch.TargetOf(record), isOpaque ? AsOpaque(row) : row, content)
                 {
                     IsOpaque = isOpaque,
                 };
@@ -38,4 +38,13 @@ internal sealed record StoreChange(string Target, RowChange Row, DecodedRecord C
     /// <summary>Whether a stored field is, or was flattened from, one that the update omits as unchanged.</summary>
     public bool Keeps(string field) =>
         !Row.Fields.ContainsKey(field) && Row.Unchanged.Any(name => $"{field}_".StartsWith($"{name}_", StringComparison.Ordinal));
+
+    /// <summary>The value of an event has no field for the record's key, so that becomes part of the stored key.</summary>
+    private static RowChange AsOpaque(RowChange row) => row with
+    {
+        Action = RowAction.Upsert,
+        Key = EventRows.IsKeyedByPlace(row)
+            ? new(row.Fields.Concat(row.Key).Select(part => KeyValuePair.Create(part.Key, part.Value?.DeepClone())))
+            : row.Key,
+    };
 }

@@ -33,6 +33,8 @@ internal sealed class MongoStore(ConnectorContext context) : IKeyedStore
 
     public string Address => context.Settings.Unresolved("to");
 
+    public TopicModes Modes { get; } = new(context);
+
     public bool TakesOpaqueValues => false;
 
     public async Task OpenAsync(CancellationToken ct)

@@ -51,7 +51,7 @@ internal sealed partial class RedisReader(RedisConnection redis, RedisValues set
 
     public StoredRow Expect(StoreChange change)
     {
-        var row = change.Content.Key is null ? throw new FormatException("it has no key") : change.Row;
+        var row = change is { Content.Key: null, Row.IsEvent: false } ? throw new FormatException("it has no key") : change.Row;
         var id = string.Join(':', row.Key.Select(part => JsonText.TextOf(part.Value) is not { } text ? @"\N"
             : row.Key.Count == 1 ? text : Separator().Replace(text, @"\$0")));
         var isJson = settings.JsonColumns.Of(row);

@@ -18,6 +18,8 @@ internal sealed class RedisStore(ConnectorContext context) : IKeyedStore
 
     public string Address => context.Settings.Unresolved("to");
 
+    public TopicModes Modes { get; } = new(context) { TakesOpaqueValues = !new RedisValues(context.Settings).IsHash };
+
     public bool TakesOpaqueValues => !_values.IsHash;
 
     public Task OpenAsync(CancellationToken ct) => _redis.OpenAsync(ct);

@@ -10,8 +10,6 @@ namespace ActorBroker.Connect.Redis;
 /// <remarks>Methods throw <see cref="FormatException"/> for a change that Redis cannot hold.</remarks>
 internal sealed class RedisValues(ConnectorSettings settings)
 {
-    private const string TextKeyField = "_key";
-
     public TimeSpan Lifetime { get; } =
         settings.Duration("expire", TimeSpan.Zero, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(36500));
 
@@ -28,7 +26,8 @@ internal sealed class RedisValues(ConnectorSettings settings)
     /// <summary>The part of the Redis key after the target and a colon.</summary>
     public static string IdOf(StoreChange change) => change.Row.Key switch
     {
-        _ when change.Content.Key is null => throw new FormatException("it has no key, and Redis stores values by key"),
+        _ when change is { Content.Key: null, Row.IsEvent: false } =>
+            throw new FormatException("it has no key, and Redis stores values by key"),
         { Count: 1 } key => JsonText.TextOf(key.GetAt(0).Value) ?? @"\N",
         var key => string.Join(':', key.Select(part => JsonText.TextOf(part.Value)
             ?.Replace(@"\", @"\\", StringComparison.Ordinal).Replace(":", @"\:", StringComparison.Ordinal) ?? @"\N")),
@@ -54,7 +53,7 @@ internal sealed class RedisValues(ConnectorSettings settings)
     /// <summary>A hash has no nulls, and cannot be empty.</summary>
     public static IEnumerable<KeyValuePair<string, string?>> HashOf(JsonObject row, string id) => row
         .Where(field => field.Value is not null).Select(field => KeyValuePair.Create(field.Key, JsonText.TextOf(field.Value)))
-        .DefaultIfEmpty(new(TextKeyField, id));
+        .DefaultIfEmpty(new(RowChange.TextKey, id));
 
     /// <summary>Counts from the record's time and not from the write, so that a replay does not prolong or revive a key.</summary>
     /// <returns>Null if the key does not expire.</returns>

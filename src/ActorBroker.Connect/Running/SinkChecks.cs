@@ -20,6 +20,7 @@ internal sealed class SinkChecks(
 
     private readonly TimeProvider _clock = workerContext.Options.Clock;
     private readonly SinkAdvice _advice = new(new(workerContext), sink, common.Name);
+    private readonly MergedEvents? _merged = sink.Modes is { } modes ? new(workerContext.Client, common, modes) : null;
     private long? _checkedAt;
     private TimeSpan _checkTime;
     private TopicPartition[] _partitions = [];
@@ -168,6 +169,7 @@ internal sealed class SinkChecks(
                     throw new ConnectorException($"{loss}. {KnownLosses.AcceptAdvice(common.Name, replaced.Select(each => each.Topic))}");
                 }
 
+                foreach (var partition in partitions) await (_merged?.ReviewAsync(partition, sinkState, ct) ?? Task.CompletedTask);
                 RowWait? wait = null;
                 var targets = from partition in partitions
                               from name in sinkState[SinkInput.Routes[partition]].DefaultIfEmpty(partitions.Key)
@@ -236,7 +238,10 @@ internal sealed class SinkChecks(
     private async Task<Exception> ReportAsync(TopicPartition[] partitions, Exception failure, CancellationToken ct)
     {
         if (failure.InnerException is not RebuildException remedy) return failure;
-        failure = new ConnectorException($"{failure.Message}. {await _advice.RebuildAsync(partitions, remedy.ObsoleteTopic, ct)}", failure);
+        var advice = remedy is SinkLossException && _advice.ForEvents(partitions, offsets.All) is { } replay
+            ? replay
+            : await _advice.RebuildAsync(partitions, remedy.ObsoleteTopic, ct);
+        failure = new ConnectorException($"{failure.Message}. {advice}", failure);
         if (remedy is not SinkLossException loss || partitions is []) return failure;
 
         // A mistaken change of the address must not leave a loss behind when it is undone.

@@ -24,12 +24,18 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <summary>Those that the batch has read.</summary>
     private readonly Dictionary<TopicPartition, HashSet<string>> _routes = [];
 
+    /// <summary>Those of the batch's topics that hold events.</summary>
+    private readonly Dictionary<string, TopicMode> _events = [];
+
     /// <summary>Caches unknown schema IDs for one batch, to avoid a registry request per record.</summary>
     private readonly Dictionary<int, UnknownSchemaException> _unknown = [];
 
     /// <summary>The first failure to read the schema registry. It is cached so that a sink that passes bytes through does not wait for the
     /// registry again. For a sink that reads rows, the failure ends the run.</summary>
     private ConnectorException? _registryFailure;
+
+    /// <inheritdoc cref="SinkConnector.Modes"/>
+    public TopicModes? Modes { get; init; }
 
     /// <summary>The most records that the next batch should have.</summary>
     public int RecordsMax => keepsRows && common.Transforms is { MovesRows: true, RoutesByField: true }
@@ -48,6 +54,12 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         _unknown.Clear();
         codecs.ForgetUnknown();
         _routes.Clear();
+        _events.Clear();
+        foreach (var topic in Modes is null ? [] : records.Select(record => record.Topic).Distinct())
+        {
+            if (await DecideModeAsync(topic, records, batch.State, ct) is { IsOfEvents: true } mode) _events[topic] = mode;
+        }
+
         var accepted = new List<Record>(records.Count);
         foreach (var record in records)
         {
@@ -70,6 +82,31 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         return accepted;
     }
 
+    /// <param name="records">Of any topics, before the transforms.</param>
+    public ValueTask<TopicMode> DecideModeAsync(string topic, List<Record> records, StateEditor sinkState, CancellationToken ct) =>
+        Modes!.DecideAsync(topic, sinkState, common, needsKey => FindFirstAsync(
+            records.Where(record => record.Topic == topic && record.Value is not null && (record.Key is not null || !needsKey)), ct), ct);
+
+    /// <summary>Skips the records that will be dead letters, because they say nothing about their topic.</summary>
+    private async ValueTask<FirstRecord> FindFirstAsync(IEnumerable<Record> records, CancellationToken ct)
+    {
+        foreach (var record in records)
+        {
+            try
+            {
+                var json = DecodedRecord.Of(null, null, record.Value, await DecodeAsync(record, isKey: false, ct)).Value;
+                if (SinkLosses.IsChangeEvent(record.Headers, json)) return FirstRecord.Change;
+                if (Modes!.TakesOpaqueValues || JsonText.ObjectOf(json, out _) is not null) return FirstRecord.Other;
+            }
+            catch (Exception cause) when (cause is FormatException || cause == _registryFailure)
+            {
+                // The record fails again when it is prepared, and is reported then.
+            }
+        }
+
+        return FirstRecord.None;
+    }
+
     /// <summary>Whether a delete only moves its row to a topic that this sink writes to the same target. The two topics have no common
     /// order, so the delete could otherwise remove the row's new version.</summary>
     private bool MovesWithinTarget(Record record) => RowMove.DestinationOf(record.Headers) is { } destination
@@ -77,20 +114,28 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
 
     private async ValueTask PrepareAsync(Record record, SinkBatch batch, List<Record> accepted, CancellationToken ct)
     {
-        if (keepsRows && MovesWithinTarget(record)) return;
+        var eventMode = _events.GetValueOrDefault(record.Topic);
+        var isRow = keepsRows && eventMode is null;
+        if (isRow && MovesWithinTarget(record)) return;
         var transforms = common.Transforms;
         var (key, value) = (await DecodeKeyAsync(record, ct), await DecodeAsync(record, isKey: false, ct));
         var row = new TransformRecord(record.Topic, record.Key, record.Value, record.Headers)
         {
             TypedKey = key,
             TypedValue = value,
-            IsRow = keepsRows && transforms.MovesRows,
+            IsRow = isRow && transforms.MovesRows,
         };
         var problem = transforms.Apply(ref row) is { } reason && !row.IsForAllRoutes ? reason : null;
         if (row.Move is not null) AddRemovals(record, row, row.IsDropped || problem is not null ? null : row.Topic, batch, accepted);
         if (problem is not null) throw new FormatException(problem);
         if (row.IsDropped) return;
         var decoded = DecodedRecord.Of(row.Key, row.TypedKey, row.Value, row.TypedValue);
+        if (eventMode is not null)
+        {
+            var hidesKey = transforms.ChangesRows && decoded.Key is not null
+                && EventRows.RevealsValue(decoded.Key, DecodedRecord.Of(null, null, record.Value, value).Value, decoded.Value);
+            decoded = decoded with { Mode = eventMode, HidesKey = hidesKey };
+        }
 
         // A sink finds a row without a key by its old values, which the new target does not have.
         if (row.Move is not null && decoded.Key is null) decoded = WithOperation(decoded, "c");

@@ -46,7 +46,8 @@ internal sealed class SinkLosses(CommonSettings common, SinkAdvice advice, State
             lost[record.TopicPartition] = record.Offset + 1;
             Raise(SinkLoss.Rejected, record.TopicPartition,
                 $"a change became a dead letter: correct the cause that {common.DeadLetterTopic} names. "
-                + await advice.RebuildAsync([record.TopicPartition], obsoleteTopic: null, ct));
+                + (advice.ForEvents([record.TopicPartition], stored)
+                    ?? await advice.RebuildAsync([record.TopicPartition], obsoleteTopic: null, ct)));
         }
 
         foreach (var record in lost.Count > 0 ? batch.Records : [])

@@ -17,7 +17,8 @@ internal sealed class SinkRun(
 
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = workerContext.Options.Clock;
-    private readonly SinkInput _input = new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows);
+    private readonly SinkInput _input =
+        new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows) { Modes = sink.Modes };
     private readonly SinkOffsets _offsets = new(transactions, copies, workerContext.Options.Clock);
 
     private SinkChecks Checks => field ??= new(workerContext, sink, common, transactions, _offsets);
@@ -32,6 +33,7 @@ internal sealed class SinkRun(
         var topics = await TopicsAsync(admin, common, ct);
         var partitions = PartitionsOf(topics, task);
         string[] alarms = [.. partitions.Select(StopOf).Concat(partitions.Select(each => offsets[SinkState.OverdueRows[each]]))
+            .Append(MergedEvents.AlarmOf(common, partitions is [] ? [] : topics.Select(topic => topic.Name), offsets))
             .Append(common.AlarmFor(topics.Select(topic => topic.Name))).OfType<string>().Distinct()];
         var alarm = alarms is [] ? null : string.Join(". Also, ", alarms.Take(AlarmsMax))
             + (alarms.Length > AlarmsMax ? $". `actorbroker connect offsets {common.Name}` shows {alarms.Length - AlarmsMax} more" : "");

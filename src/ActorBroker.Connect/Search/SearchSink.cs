@@ -39,7 +39,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
         (_server, _offsetsId) = (new SearchServer(_peer), context.OffsetsId);
         _lastKeys = new(_server, context.Clock);
-        Address = context.Settings.Unresolved("to");
+        (Address, Modes) = (context.Settings.Unresolved("to"), new(context));
         var renamed = context.Settings.Section("rename");
         _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
     }
@@ -50,13 +50,15 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
 
     internal override string Address { get; }
 
+    internal override TopicModes Modes { get; }
+
     /// <summary>An index remembers the versions of deleted documents for a while, and would ignore their replay.</summary>
     internal override string EmptyingAdvice => "delete the index";
 
     public override Task OpenAsync(CancellationToken ct) => _server.DetectVersionAsync(ct);
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new StoreVerifier(new SearchReader(_server, Reserved), context, common, context.Worker.Options.Clock).RunAsync(ct);
+        new StoreVerifier(new SearchReader(_server, Reserved), context, common, Modes, context.Worker.Options.Clock).RunAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {

@@ -13,10 +13,11 @@ namespace ActorBroker.Connect.Sql;
 /// <remarks>A table is read in one transaction with the offsets that were stored with its rows. A key with a later record is counted as
 /// changing.</remarks>
 /// <param name="connectorId">The ID under which the sink stores its offsets in the database.</param>
-internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRows changes, VerifyContext context, CommonSettings common)
+internal sealed class SinkVerifier(
+    ISqlTarget target, string connectorId, SqlRows changes, VerifyContext context, CommonSettings common, TopicModes modes)
 {
-    private const string KeylessColumn = "_key";
-    private readonly SinkTopics _topics = new(context, common);
+    private const string KeylessColumn = RowChange.TextKey;
+    private readonly SinkTopics _topics = new(context, common, modes);
 
     /// <summary>Each partition's last header, which also describes the keys of its tombstones, and its types by field.</summary>
     private readonly Dictionary<TopicPartition, (ChangeColumns? Header, Dictionary<string, DataType?> Types)> _listed = [];
@@ -99,6 +100,7 @@ internal sealed class SinkVerifier(ISqlTarget target, string connectorId, SqlRow
 
     private async Task AddAsync(VerifiedTable copy, RowChange[] rows, CancellationToken ct)
     {
+        OwnEventTable.Fit(rows, copy.Shape);
         var listed = Array.ConvertAll(rows, ListedTypesOf);
         var after = await ExpectAsync(copy, rows, listed, row => row.Fields.Concat(row.Key), ct);
         var before = copy.IsKeyless ? await ExpectAsync(copy, rows, listed, row => row.Before ?? [], ct) : [];

@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>Keeps a table for each topic, with the last row of each key.</summary>
+/// <summary>Keeps a table for each topic, with a row for each event or the last row of each key.</summary>
 /// <remarks>Offsets are stored in the rows' transaction, so a repeated batch, or a late one from a replaced worker,
 /// changes nothing.</remarks>
 internal sealed class SqlSink : SinkConnector, IVerifiable
@@ -38,7 +38,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 throw new ConnectorException($"the database has the unknown prefix {prefix}:. Write {Forms}"),
             _ => new PostgresTarget(context),
         };
-        _rows = new(context.Settings, _target is PostgresTarget);
+        (_rows, Modes) = (new(context.Settings, _target is PostgresTarget), new(context));
 
         // A column that cannot be widened later must begin as wide as possible.
         _sourceTypes = new(_rows, _target is MySqlTarget && context.Settings.Flag("retype", byDefault: true));
@@ -54,10 +54,12 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
 
     internal override string Address { get; }
 
+    internal override TopicModes Modes { get; }
+
     public static string TableOf(string target) => target.Replace('.', '_').Replace('-', '_');
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new SinkVerifier(_target, _connectorId, _rows, context, common).RunAsync(ct);
+        new SinkVerifier(_target, _connectorId, _rows, context, common, Modes).RunAsync(ct);
 
     public override async Task OpenAsync(CancellationToken ct)
     {
@@ -215,6 +217,7 @@ internal sealed class SqlSink : SinkConnector, IVerifiable
                 var (history, shape) = (new TableHistory(sinkState, partition.Key, table), await _target.DescribeAsync(table, ct));
                 _sourceTypes.Declare(rows, shape, history);
                 if (_target is not PostgresTarget) Array.ConvertAll(rows, new ColumnSpelling(shape).Apply).CopyTo(rows, 0);
+                OwnEventTable.Fit(rows, shape);
                 history.Check(shape, next, rows);
                 var last = new LastRow(_target, sinkState, partition.Key, table);
                 if (rows.All(row => row.Action != RowAction.Truncate)) await last.CheckAsync(shape, next, history.IsCleared, ct);

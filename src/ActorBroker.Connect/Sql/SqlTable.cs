@@ -117,6 +117,8 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         var keys = $"the key of {row.Record.TopicPartition}@{row.Record.Offset} has values for ({given}), "
             + $"and that of the table is ({string.Join(", ", key)})";
 
+        if (row.IsEvent) throw WrongKeyOfEvent(row, key, keys);
+
         // With change events or schemas, all following records would have the wrong key too, so fail instead of writing dead letters.
         throw row.IsDatabaseChange || (row.Types.Count > 0 && row.Record.Key is not null && !key.All(row.Key.ContainsKey))
             ? new ConnectorException(
@@ -124,6 +126,15 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
                 new RebuildException { ObsoleteTopic = row.Record.Topic })
             : new DataException(keys);
     }
+
+    /// <summary>A dead letter if only this event lacks a value. The topic stops if no event can have the table's key.</summary>
+    private Exception WrongKeyOfEvent(RowChange row, string[] key, string keys) =>
+        row.Key.Count == key.Length && key.All(row.Key.ContainsKey)
+        && (row.Types.Count == 0 || row.Action == RowAction.Delete
+            || key.All(name => row.Key[name] is not null || row.Types.ContainsKey(name)))
+            ? new DataException(keys)
+            : new ConnectorException($"{keys}. Give the table {table} a primary key of fields that identify an event, the same as in the "
+                + $"setting key if you use it, or the primary key {RowChange.TextKey} of the type text");
 
     /// <returns>Empty unless renames can explain the difference.</returns>
     private string RenameAdvice(RowChange row, string[] key)
@@ -244,7 +255,8 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
 
         if ((Key ?? (await target.DescribeAsync(table, ct))?.Key) is not { } key)
         {
-            if (rows.Length == 0) return;
+            // A tombstone does not show whether its topic holds rows or events, so it must not choose the table's key.
+            if (rows.All(row => row.Action == RowAction.Delete && !row.IsDatabaseChange)) return;
             key = [.. rows[0].Key.Select(field => field.Key)];
             await target.CreateAsync(table, key.ToDictionary(name => name, name => columns[name]), ct);
         }

@@ -28,6 +28,9 @@ internal interface IKeyedStore : IKeyProbe, IAsyncDisposable
     /// <inheritdoc cref="SinkConnector.Address"/>
     string Address { get; }
 
+    /// <inheritdoc cref="SinkConnector.Modes"/>
+    TopicModes Modes { get; }
+
     /// <summary>Connects unless it is connected, and checks the server's settings.</summary>
     Task OpenAsync(CancellationToken ct);
 

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Stores;
 
-/// <summary>Keeps the current value of each key in an <see cref="IKeyedStore"/>.</summary>
+/// <summary>Keeps each event, or the current value of each key, in an <see cref="IKeyedStore"/>.</summary>
 /// <remarks>Each partition's position is stored with its rows, so a repeated batch, or a late one from a replaced worker, changes nothing.
 /// The cluster has a copy of the position. If the store's is behind it, the store has lost writes, and the sink reads them again.</remarks>
 internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkConnector, IVerifiable
@@ -26,6 +26,8 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
 
     internal override string Address => store.Address;
 
+    internal override TopicModes Modes => store.Modes;
+
     /// <summary>A write is cheap, and its readers expect it soon.</summary>
     internal override TimeSpan LingerMin => TimeSpan.FromMilliseconds(1);
 
@@ -35,7 +37,7 @@ internal sealed class StoreSink(IKeyedStore store, TimeProvider clock) : SinkCon
     public override Task OpenAsync(CancellationToken ct) => store.OpenAsync(ct);
 
     public IAsyncEnumerable<VerifyResult> VerifyAsync(VerifyContext context, CommonSettings common, CancellationToken ct) =>
-        new StoreVerifier(store.CreateReader(), context, common, clock).RunAsync(ct);
+        new StoreVerifier(store.CreateReader(), context, common, Modes, clock).RunAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {

@@ -14,7 +14,7 @@ internal sealed record SinkTarget(string Name, TopicPartition[] Partitions)
 }
 
 /// <summary>Reads the topics of a sink as the sink does, to compare them with its targets.</summary>
-internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
+internal sealed class SinkTopics(VerifyContext context, CommonSettings common, TopicModes modes)
 {
     private const int BatchRecords = 2000, BatchBytes = 8 * ByteSizes.MiB;
     private HashSet<string> _existing = [];
@@ -47,12 +47,15 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
             var result = new VerifyResult(describe(target.Name), $"topic {string.Join(", ", target.Topics)}")
             {
                 Error = target.Partitions.Intersect(current).Max(each => Offsets[SinkState.Stops[each]])
+                    ?? (target.Topics.Any(IsMerged) ? MergedEvents.AlarmOf(common, _existing.Where(common.Reads), Offsets) : null)
                     ?? await read(target, comparison, ct),
             };
             foreach (var topic in target.Topics) comparison.SourceLostRecords |= await context.HasLostRecordsAsync(topic, ct);
             if (result.Error is null) result = await comparison.CompareAsync(result, context, ct);
             if (result.Different > 0 || target.Topics.Any(_existing.Contains)) yield return result;
         }
+
+        bool IsMerged(string topic) => TopicModes.In(Offsets, topic) == TopicMode.MergedEvents;
     }
 
     /// <summary>Whether a row came from a topic that this sink has never read. Sinks may share a target.</summary>
@@ -63,8 +66,8 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
     public async IAsyncEnumerable<SinkBatch> ReadAsync(
         string[] topics, Func<string, bool> isWanted, [EnumeratorCancellation] CancellationToken ct)
     {
-        var input = new SinkInput(new RecordCodecs(context.Client), common, decodes: true, keepsRows: true);
-        var (records, bytes, sinkState) = (new List<Record>(), 0L, new Dictionary<string, string>());
+        var input = new SinkInput(new RecordCodecs(context.Client), common, decodes: true, keepsRows: true) { Modes = modes };
+        var (records, bytes, sinkState) = (new List<Record>(), 0L, SinkOffsets.NotesOf(Offsets).Where(IsMode).ToDictionary());
         foreach (var topic in topics)
         {
             await foreach (var record in context.ReadAsync([], await context.EndsAsync(topic, ct), ct))
@@ -76,6 +79,8 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common)
         }
 
         yield return await TakeAsync();
+
+        static bool IsMode(KeyValuePair<string, string> note) => TopicModes.Stored.Declares(note.Key);
 
         async Task<SinkBatch> TakeAsync()
         {

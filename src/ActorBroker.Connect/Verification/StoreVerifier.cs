@@ -5,11 +5,11 @@ namespace ActorBroker.Connect.Verification;
 /// <summary>Compares the targets of a Redis, MongoDB or search sink with its topics.</summary>
 /// <remarks>A store is not read at one point in time, so a key with a record after the offsets that the sink had committed before the
 /// scan is counted as changing.</remarks>
-internal sealed class StoreVerifier(IStoreReader store, VerifyContext context, CommonSettings common, TimeProvider clock)
+internal sealed class StoreVerifier(IStoreReader store, VerifyContext context, CommonSettings common, TopicModes modes, TimeProvider clock)
 {
     /// <summary>The server expires keys by its own clock.</summary>
     private static readonly TimeSpan ClockSkewMax = TimeSpan.FromSeconds(5);
-    private readonly SinkTopics _topics = new(context, common);
+    private readonly SinkTopics _topics = new(context, common, modes);
 
     public IAsyncEnumerable<VerifyResult> RunAsync(CancellationToken ct) =>
         _topics.CompareAsync(store.NameOf, store.Describe, store.OpenAsync, ReadAsync, ct);

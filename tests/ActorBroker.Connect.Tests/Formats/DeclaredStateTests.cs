@@ -17,7 +17,10 @@ public sealed class DeclaredStateTests
 
     /// <summary>The owners whose entries are a sink's notes.</summary>
     private static readonly string[] OwnersOfNotes =
-        [".Sql.", ".Stores.", ".Search.", ".Lake.", nameof(DecimalKeys), nameof(LastKeys), nameof(SinkInput), "Indexes", "TargetNotes"];
+    [
+        ".Sql.", ".Stores.", ".Search.", ".Lake.", nameof(DecimalKeys), nameof(LastKeys), nameof(SinkInput), nameof(TopicModes), "Indexes",
+        "TargetNotes",
+    ];
 
     [Fact]
     public void Entries_keep_their_names_and_lifetimes()

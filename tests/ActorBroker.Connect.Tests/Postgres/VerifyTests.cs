@@ -76,6 +76,7 @@ public sealed class VerifyTests(PostgresServer server, TablesHarness shared) : I
     public async Task A_SQL_sink_is_compared_with_its_topic_in_the_types_of_its_columns()
     {
         var database = await server.CreateAsync("CREATE TABLE prices (id int PRIMARY KEY, price numeric(5,1), code char(4), own text)");
+        await Harness.CompactAsync("prices");
         await Harness.ProduceAsync(
             "prices",
             [.. Enumerable.Range(1, 4).Select(id => ($$"""{"id":{{id}}}""", """{"price":1.26,"code":"a"}""")),

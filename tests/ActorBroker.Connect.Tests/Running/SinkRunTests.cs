@@ -114,6 +114,7 @@ public sealed class SinkRunTests(SharedHarness shared) : IClassFixture<SharedHar
     [Fact]
     public async Task Typed_records_are_filtered_renamed_and_routed_and_a_tombstone_reaches_every_target()
     {
+        await Harness.CompactAsync("sales");
         await Harness.ProduceAsync("sales", Sale(1, "de"), Sale(2, "fr"), Sale(3, "fr"), Sale(4, "us"), SinkDriver.Row(2, null));
 
         var connector = await Harness.CreateAsync(

@@ -12,10 +12,11 @@ public abstract class SqlTargetTests(MySqlServers servers, PostgresServer postgr
     internal ConnectHarness Harness => shared.Harness;
 
     /// <summary>Creates an empty database.</summary>
-    internal async Task<SqlCopy> CreateAsync(string kind)
+    internal async Task<SqlCopy> CreateAsync(string kind, string? folder = null)
     {
         var name = $"t{Guid.NewGuid():N}"[..9];
-        if (kind == "sqlite") return new(name, Harness.Folder, $"to=sqlite:{name}.db", QueryAsync);
+        folder ??= Harness.Folder;
+        if (kind == "sqlite") return new(name, folder, $"to=sqlite:{name}.db", QueryAsync);
         if (kind == "postgres")
         {
             var database = await postgres.CreateAsync();
@@ -27,7 +28,7 @@ public abstract class SqlTargetTests(MySqlServers servers, PostgresServer postgr
 
         async Task<string> QueryAsync(string sql)
         {
-            await using var file = new SqliteTarget($"{Harness.Folder}/{name}.db");
+            await using var file = new SqliteTarget($"{folder}/{name}.db");
             return string.Join('\n', (await file.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
         }
     }

@@ -388,6 +388,7 @@ public sealed class EverySinkTests(
     public async Task A_reset_with_the_setting_that_an_error_names_gives_an_equal_copy(string kind, string wrong, string text, string right)
     {
         var copy = await CopyAsync(kind);
+        await Harness.CompactAsync(copy.Name);
         await Harness.ProduceAsync(copy.Name, Row(1, """{"v":true}"""));
         await using var sink = await copy.StartAsync(Harness);
         await sink.ExpectCopiedAsync(1);
@@ -417,18 +418,18 @@ public sealed class EverySinkTests(
     }
 
     [SkippableFact]
-    public async Task Added_partitions_are_an_alarm_in_opensearch_until_topic_and_index_start_over()
+    public async Task Added_partitions_are_an_alarm_in_opensearch_until_a_new_topic_fills_a_new_index()
     {
         var copy = await CopyAsync("opensearch");
         await using var sink = await StartTwoAsync(copy);
         await Harness.Client.Admin.AddPartitionsAsync(copy.Name, 2);
         await Harness.ProduceAsync(copy.Name, ("{}", """{"op":"t","source":{"connector":"x"}}"""));
-        await sink.ExpectAsync("topics delete");
+        Assert.DoesNotContain("topics delete", await sink.ExpectAsync("more partitions"), StringComparison.Ordinal);
+        await sink.ExpectAsync("--reset --set topics=TOPICS");
 
         await copy.DropAsync();
-        await Harness.Client.Admin.DeleteTopicAsync(copy.Name);
-        await Harness.ProduceAsync(copy.Name, Change(1, "{}"));
-        await sink.ResetAsync();
+        await Harness.ProduceAsync($"{copy.Name}_new", Change(1, "{}"));
+        await sink.ResetAsync($"topics={copy.Name}_new,{copy.Name}_other");
 
         await sink.ExpectCopiedAsync(2);
     }

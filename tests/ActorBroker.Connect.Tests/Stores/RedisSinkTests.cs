@@ -88,6 +88,7 @@ public sealed class RedisSinkTests(StoreServers servers, SharedHarness shared) :
     public async Task Writes_that_a_crash_has_lost_are_repeated_and_verify_finds_other_differences()
     {
         await DriverAsync();
+        await _harness.CompactAsync("crash");
         await _harness.ProduceAsync("crash", Row(1, """{"v":1}"""), Row(2, """{"v":1}"""));
         var connector = await _harness.CreateAsync("crash", "redis", "topics=crash", $"to={_redis.Url}", "type=hash");
         await _redis.AwaitAsync("1", "HGET", "crash:2", "v");
@@ -166,6 +167,7 @@ public sealed class RedisSinkTests(StoreServers servers, SharedHarness shared) :
     {
         const string Expiring = """{"until":32472144000000}""";
         await DriverAsync();
+        await _harness.CompactAsync("ttl");
         await _harness.ProduceAsync("ttl", Row(1, "{}"), Row(2, Expiring), Row(3, Expiring), Row(4, Expiring), Row(5, "{}"));
         var connector = await _harness.CreateAsync("ttl", "redis", "topics=ttl", $"to={_redis.Url}", "expire-field=until");
         await _redis.AwaitAsync("{}", "GET", "ttl:5");

@@ -104,6 +104,10 @@ internal sealed class ConnectHarness : IAsyncDisposable
         return paused;
     }
 
+    /// <summary>Creates a compacted topic, whose records sinks take for rows.</summary>
+    public Task CompactAsync(string topic) =>
+        Client.Admin.EnsureTopicAsync(new NewTopic(topic, 1, Configs: Settings("cleanup.policy=compact")));
+
     public async Task ProduceAsync(string topic, params (string? Key, string? Value)[] records)
     {
         await Client.Admin.EnsureTopicAsync(new NewTopic(topic, 1));
