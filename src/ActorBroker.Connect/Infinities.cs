@@ -69,6 +69,28 @@ internal static class Infinities
         }
     }
 
+    /// <summary>Writes the infinities that a record lists as text. Its key stays as the topic has it, because a tombstone lists none.
+    /// </summary>
+    public static RowChange RestoreListed(RowChange row)
+    {
+        var headers = row.Record.Headers;
+        if (!AreListedIn(headers)) return row;
+        if (row.IsEvent)
+        {
+            foreach (var header in headers.Where(each => each.Key == Header)) MakeInfinite(JsonNulls.Follow(row.Fields, PointerOf(header)));
+            return row;
+        }
+
+        Restore(row.Fields, "after", headers, row.Types);
+        if (row.Before is { } before) Restore(before, "before", headers, row.Types);
+        return row;
+    }
+
+    public static bool IsInfinite(JsonNode? node) => node is JsonValue value && value.GetValueKind() == JsonValueKind.String
+        && (value.TryGetValue(out JsonElement parsed)
+            ? parsed.ValueEquals(Infinity) || parsed.ValueEquals(MinusInfinity)
+            : (string?)value is Infinity or MinusInfinity);
+
     /// <summary>Writes the infinities of a record's row as PostgreSQL does.</summary>
     /// <param name="image">"before" or "after". A plain row is the latter.</param>
     /// <param name="types">As the record's schema declares them.</param>

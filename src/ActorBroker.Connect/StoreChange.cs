@@ -23,7 +23,7 @@ internal sealed record StoreChange(string Target, RowChange Row, DecodedRecord C
             else if (RowChange.Read(record, isOpaque ? content with { Value = null } : content, marksJsonNulls: true, out var problem)
                 is { } row)
             {
-                yield return new(batch.TargetOf(record), isOpaque ? AsOpaque(row) : row, content)
+                yield return new(batch.TargetOf(record), isOpaque ? AsOpaque(row) : Infinities.RestoreListed(row), content)
                 {
                     IsOpaque = isOpaque,
                 };

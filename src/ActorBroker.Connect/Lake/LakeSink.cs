@@ -49,7 +49,7 @@ internal sealed class LakeSink : SinkConnector
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        var all = batch.Rows(marksJsonNulls: true).Select(WithQuotes).Select(RenameReserved);
+        var all = batch.Rows(marksJsonNulls: true).Select(Infinities.RestoreListed).Select(WithQuotes).Select(RenameReserved);
         foreach (var changes in all.GroupBy(change => batch.TargetOf(change.Record)))
         {
             var hasInstants = _format == "parquet" && !batch.IsOfFirstRelease;

@@ -39,7 +39,7 @@ internal static class LakeTypes
         },
     };
 
-    /// <summary>Widens the numbers in a type until the value loses no digit.</summary>
+    /// <summary>Widens the numbers and dates in a type until it holds the value unchanged.</summary>
     public static DataType WidenToFit(DataType type, JsonNode? value)
     {
         switch (type.Kind, value)
@@ -53,6 +53,8 @@ internal static class LakeTypes
                 return type.Kind == DataKind.Decimal && Fits(text, type) ? type
                     : TypeWidening.ExactDouble(text) is null ? TypeWidening.Text
                     : TypeWidening.Double;
+            case (DataKind.Date or DataKind.Timestamp or DataKind.TimestampTz, JsonValue) when Infinities.IsInfinite(value):
+                return TypeWidening.Text;
             default:
                 return type;
         }

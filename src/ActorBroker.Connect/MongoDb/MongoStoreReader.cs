@@ -55,6 +55,13 @@ internal sealed class MongoStoreReader(MongoConnection mongo, ConnectorContext c
             ? ExtendedFieldsOf(JsonText.TextOf(row.Fields[RowDocuments.Document]) ?? "")
             : row.Fields.ToDictionary(
                 field => field.Key, string? (field) => TextOf(field.Value, row.Types.GetValueOrDefault(field.Key), _hasTextTimestamps));
+        foreach (var (field, value) in _isExtendedJson || _hasTextTimestamps ? [] : row.Fields)
+        {
+            if (row.Types.GetValueOrDefault(field) is not { } type || !RowDocuments.HasMicroseconds(value, type)) continue;
+            var name = field + RowDocuments.ExactSuffix;
+            while (!fields.TryAdd(name, TextOf(value, type, hasTextTimestamps: true))) name += "_";
+        }
+
         if (key is [(Id, _)]) fields.Remove(Id);
         foreach (var reserved in (string[])[Id, Origin])
         {
@@ -107,6 +114,7 @@ internal sealed class MongoStoreReader(MongoConnection mongo, ConnectorContext c
             (JsonValueKind.Number, _) or (JsonValueKind.String, DataKind.Float32 or DataKind.Float64 or DataKind.Decimal) =>
                 Decimal128.TryParse(text, out _) ? CanonicalText.OfNumber(text) : Quoted(text),
             (not JsonValueKind.String, _) => text,
+            _ when Infinities.IsInfinite(value) => Quoted(text),
             (_, DataKind.Bytes) => $"BinData(0,{text})",
             (_, DataKind.Uuid) => $"UUID({Guid.Parse(text):N})",
             (_, var kind) when kind == DataKind.Date || (type?.HasDate() == true && !hasTextTimestamps) => $"Date({MillisecondsOf(text)})",

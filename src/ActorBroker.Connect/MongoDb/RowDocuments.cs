@@ -18,6 +18,9 @@ internal sealed class RowDocuments(ConnectorSettings settings)
     /// <summary>The column that has the whole document with <c>documents=extended-json</c>.</summary>
     public const string Document = "document";
 
+    /// <summary>Ends the name of the field that has another one's timestamps as text, because a BSON date has only milliseconds.</summary>
+    public const string ExactSuffix = "_exact";
+
     private readonly bool _isExtendedJson = IsExtendedJson(settings);
     private readonly bool _hasTextTimestamps = settings.Choice("timestamps", "date", "text") == "text";
 
@@ -46,6 +49,7 @@ internal sealed class RowDocuments(ConnectorSettings settings)
         var fields = !_isExtendedJson ? DocumentOf(row.Fields, row.Types.GetValueOrDefault, _hasTextTimestamps)
             : row.Action == RowAction.Delete ? []
             : Parse(JsonText.TextOf(row.Fields[Document])) as BsonDocument ?? throw new FormatException($"its {Document} is none");
+        if (!_isExtendedJson && !_hasTextTimestamps && row.Types.Count > 0) AddExactTimestamps(fields, row);
         var document = new BsonDocument(Id, id);
         foreach (var field in fields.Where(field => !hasOwnId || field.Name != Id))
         {
@@ -57,6 +61,27 @@ internal sealed class RowDocuments(ConnectorSettings settings)
         }
 
         return document.Add(Origin, $"{row.Record.TopicPartition}");
+    }
+
+    public static bool HasMicroseconds(JsonNode? value, DataType? type) => (value, type?.Kind) switch
+    {
+        (JsonArray items, DataKind.Array) => items.Any(item => HasMicroseconds(item, type!.Item)),
+        (JsonObject fields, DataKind.Row) => type!.Fields.Any(field => HasMicroseconds(fields[field.Name], field.Type)),
+        (JsonValue, DataKind.Timestamp or DataKind.TimestampTz) => !Infinities.IsInfinite(value)
+            && IsoTime.ParseTimestamp(JsonText.TextOf(value)!, isUtc: true)?.Ticks % TimeSpan.TicksPerMillisecond > 0,
+        _ => false,
+    };
+
+    private static void AddExactTimestamps(BsonDocument fields, RowChange row)
+    {
+        foreach (var (field, value) in row.Fields)
+        {
+            var type = row.Types.GetValueOrDefault(field);
+            if (!HasMicroseconds(value, type)) continue;
+            var name = field + ExactSuffix;
+            while (fields.Contains(name)) name += "_";
+            fields[name] = ValueOf(value, type, hasTextTimestamps: true);
+        }
     }
 
     private static BsonValue Parse(string? json)
@@ -106,6 +131,7 @@ internal sealed class RowDocuments(ConnectorSettings settings)
         (JsonArray items, _) => new BsonArray(items.Select(item => ValueOf(item, type?.Item, hasTextTimestamps))),
         (_, null or DataKind.Json) => PlainOf(value),
         (_, DataKind.Timestamp or DataKind.TimestampTz) when hasTextTimestamps => PlainOf(value),
+        (_, DataKind.Date or DataKind.Timestamp or DataKind.TimestampTz) when Infinities.IsInfinite(value) => PlainOf(value),
         _ => RowJson.Parse(type!, JsonText.TextOf(value)!) switch
         {
             long number => type!.Kind == DataKind.Int64 ? new BsonInt64(number) : new BsonInt32((int)number),
@@ -124,6 +150,7 @@ internal sealed class RowDocuments(ConnectorSettings settings)
     private static BsonValue PlainOf(JsonNode value) => (value.GetValueKind(), JsonText.TextOf(value)!) switch
     {
         (JsonValueKind.True or JsonValueKind.False, var text) => (BsonBoolean)(text == "true"),
+        (JsonValueKind.Number, NegativeZero.Text) => new BsonDouble(-0.0),
         (JsonValueKind.Number, var text) when long.TryParse(text, CultureInfo.InvariantCulture, out var number) =>
             number is >= int.MinValue and <= int.MaxValue ? new BsonInt32((int)number) : new BsonInt64(number),
         (JsonValueKind.Number, var text) => TypeWidening.ExactDouble(text) is { } number ? new BsonDouble(number) : DecimalOf(text),

@@ -118,7 +118,7 @@ internal sealed class IndexMapping(string index, JsonObject mapping, RowChange r
         DataKind.Boolean => Field("boolean"),
         DataKind.Bytes => Field("binary"),
         _ when member.Type!.IsNumber() => IsIntegral(member.Type!) ? Field("long") : Lenient("double"),
-        _ => Field(member.Type!.HasDate() ? "date" : "keyword"),
+        _ => member.Type!.HasDate() ? Lenient("date") : Field("keyword"),
     };
 
     private void Check(JsonNode field, Member member)

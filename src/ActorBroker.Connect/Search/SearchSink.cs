@@ -66,7 +66,7 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         List<DocumentChange> whole = [], partial = [];
         HashSet<(string, string)> touched = [];
         Dictionary<string, SearchIndex> indexes = [];
-        RowChange[] rows = [.. batch.Rows(marksJsonNulls: true).Select(row => row.RenameReserved(Reserved))];
+        RowChange[] rows = [.. batch.Rows(marksJsonNulls: true).Select(row => Infinities.RestoreListed(row).RenameReserved(Reserved))];
         var places = rows.ToLookup(row => new LastKeys.Place(row.Record.TopicPartition, batch.TargetOf(row.Record).ToLowerInvariant()));
         foreach (var place in places)
         {

@@ -55,6 +55,8 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     /// <summary>Whether the sink created the column, and the user has not retyped it since.</summary>
     public bool IsManagedBySink => IsUndecided || (Type is { } type && Comment == MarkOf(type));
 
+    public bool IsTemporal => _family is "date" or "time" or "datetime" or "timestamp";
+
     private bool IsInteger => _family is "tinyint" or "smallint" or "mediumint" or "int" or "bigint" or "bit" or "year";
 
     private bool IsNumber => IsInteger || _family is "decimal" or "float" or "double";
@@ -80,11 +82,12 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     };
 
     /// <summary>The type that a column of the sink needs for its current values and the new ones. The server would round a decimal
-    /// silently, so numbers that no decimal holds become text.</summary>
+    /// silently, so numbers that no decimal holds become text. So do infinite dates.</summary>
     /// <param name="has">Null for a new column.</param>
     public static DataType? TypeFor(DataType? has, SqlColumn needed)
     {
         if (has is not null && !needed.IsDeclared && !has.IsNumber() && has.Kind != DataKind.Boolean) return has;
+        if (needed.HasInfinity) return TypeWidening.Text;
         var wider = TypeWidening.Wider(has, needed.Type);
         if (wider is not { Kind: DataKind.Decimal, Precision: 0 or > 65 } and not { Scale: > 30 }) return wider;
         var holdsOld = has is null || has.IsInteger() || (has.Kind == DataKind.Decimal && has.Precision - has.Scale <= 35);
@@ -96,7 +99,7 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
     /// <exception cref="DataException">The server would store or match another value than the given one.</exception>
     public string LiteralOf(JsonNode? value, DataType? declared)
     {
-        var isTemporal = _family is "date" or "time" or "datetime" or "timestamp";
+        var isTemporal = IsTemporal;
         var text = value?.GetValueKind() switch
         {
             null => null,
@@ -124,9 +127,15 @@ internal sealed partial record MySqlColumn(string Name, string TypeName, string 
                 $"column {Name} is {TypeName}, and the value is not {(IsInteger ? "an integer" : "a finite number")}");
         }
 
+        if (isTemporal && text is "infinity" or "-infinity") throw new DataException($"column {Name} is {TypeName}, which has no {text}");
+
+        // A column that was widened to text has its earlier timestamps in the server's form.
+        var takesTimestamp = _family is "datetime" or "timestamp"
+            || (declared?.Kind is DataKind.Timestamp or DataKind.TimestampTz && !Infinities.IsInfinite(value) && IsManagedBySink);
+
         // A zero timestamp cannot be parsed, and MariaDB takes no offset.
         if (isTemporal && text.EndsWith("+00", StringComparison.Ordinal)) text = text[..^3];
-        return _family is "datetime" or "timestamp" && IsoTime.ParseTimestamp(text, isUtc: true) is { } time
+        return takesTimestamp && IsoTime.ParseTimestamp(text, isUtc: true) is { } time
             ? time.ToString(@"\'yyyy-MM-dd HH:mm:ss.ffffff\'", CultureInfo.InvariantCulture)
             : MySqlDatabase.Literal(text);
     }

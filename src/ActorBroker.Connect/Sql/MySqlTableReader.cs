@@ -6,17 +6,19 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.MySql;
 using ActorBroker.Connect.Verification;
+using ActorBroker.Registry.Rows;
 using static ActorBroker.Connect.MySql.MySqlDatabase;
 
 namespace ActorBroker.Connect.Sql;
 
 /// <summary>Reads a MariaDB or MySQL table. The server does not see the expected values, because it changes many without a word.</summary>
-/// <param name="columns">The result of <c>SHOW FULL COLUMNS</c>: Field, Type, Collation, Null, Key, Default, Extra.</param>
+/// <param name="columns">The result of <c>SHOW FULL COLUMNS</c>: Field, Type, Collation, Null, Key, Default, Extra, Privileges, Comment.
+/// </param>
 internal sealed partial class MySqlTableReader(MySqlDatabase database, string table, List<string?[]> columns, bool isMariaDb) : ITableReader
 {
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
     private readonly OrderedDictionary<string, Column> _columns =
-        new(columns.Select(row => KeyValuePair.Create(row[0]!, new Column(row[1]!))));
+        new(columns.Select(row => KeyValuePair.Create(row[0]!, new Column(row[1]!, row[8] ?? ""))));
 
     public Task<IEnumerable<string>> ListDefaultedAsync(CancellationToken ct) =>
         Task.FromResult(columns.Where(row => row is not [_, _, _, "YES", _, null, "" or null, ..]).Select(row => row[0]!));
@@ -44,6 +46,9 @@ internal sealed partial class MySqlTableReader(MySqlDatabase database, string ta
             { Family: "json" } column => Canonical(column, value.Json.ToJsonString(JsonText.Options)),
             { IsNumberOrTime: true } column => value is { Kind: JsonValueKind.Null } or { Text: "" } ? null
                 : Canonical(column, (value with { Declared = null, Listed = null }).PlainText),
+            { IsOfSink: true } when value.Declared?.Kind is DataKind.Timestamp or DataKind.TimestampTz
+                && DateTimeOffset.TryParse(value.Text, Invariant, DateTimeStyles.AssumeUniversal, out var time) =>
+                time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.ffffff", Invariant),
             var column => Canonical(column, value.PlainText),
         }));
 
@@ -82,7 +87,6 @@ internal sealed partial class MySqlTableReader(MySqlDatabase database, string ta
     /// <summary>A date such as 0000-00-00 stays text.</summary>
     private string TimeOf(Column column, string text)
     {
-        text = text switch { "infinity" => "9999-12-31 23:59:59.999999", "-infinity" => "0001-01-01", _ => text };
         if (text is not [_, _, _, _, '-', ..] || !DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time))
         {
             return TimeSuffix().Replace(text, "");
@@ -97,8 +101,10 @@ internal sealed partial class MySqlTableReader(MySqlDatabase database, string ta
     private long Rounded(Column column, decimal seconds) => (long)(TimeSpan.TicksPerSecond
         * Math.Round(seconds, column.Digits ?? 0, isMariaDb ? MidpointRounding.ToZero : MidpointRounding.AwayFromZero));
 
-    private sealed class Column(string type)
+    private sealed class Column(string type, string comment)
     {
+        public bool IsOfSink { get; } = comment.StartsWith("actorbroker: ", StringComparison.Ordinal);
+
         public string Family { get; } = type.Split('(', ' ')[0];
 
         /// <summary>The last number in the type's parentheses: a length, or the digits after the point.</summary>

@@ -92,7 +92,9 @@ internal sealed partial class MySqlTarget : ISqlTarget
 
     public async Task DeleteAsync(string table, SqlKey key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
-        foreach (var matches in Join(keys.Select(each => $"({Match(key, each)})"), " OR "))
+        var possible = keys.Where(each =>
+            !each.Any(cell => _shape.Columns[cell.Key].IsTemporal && Infinities.IsInfinite(cell.Value.Value)));
+        foreach (var matches in Join(possible.Select(each => $"({Match(key, each)})"), " OR "))
         {
             await ExecuteAsync($"DELETE FROM {Quote(table)} WHERE {matches}", ct);
         }

@@ -30,6 +30,8 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
     /// <summary>Whether the sink created the column, and the user has not retyped it since.</summary>
     public bool IsManagedBySink => IsUndecided || Comment == MarkOf(TypeName);
 
+    public bool HasFloats => (Type?.Item ?? Type)?.Kind is DataKind.Float32 or DataKind.Float64;
+
     public bool IsText => BaseName == "text" || BaseName.StartsWith("character", StringComparison.Ordinal);
 
     public static string MarkOf(string typeName) => $"actorbroker: {typeName}";
@@ -60,6 +62,9 @@ internal sealed record PostgresColumn(string TypeName, string BaseName, string? 
     public JsonNode? InputOf(JsonNode? value, DataType? declared)
     {
         if (IsJson) return value;
+
+        // The server reads a JSON number as a decimal.
+        if (HasFloats && NegativeZero.Is(value)) return NegativeZero.Text;
         if (JsonNulls.IsMark(value)) return IsText || IsManagedBySink ? JsonNulls.Text : (JsonNode?)null;
         switch (value, declared?.Kind)
         {

@@ -39,7 +39,7 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
             v = value.Kind == JsonValueKind.Null ? (column.IsText ? "null" : null)
                 : column.IsText && value is { IsJson: true, Kind: JsonValueKind.String } ? value.PlainText
                 : value.Text == "" && !column.TakesEmptyText && value.Declared?.Kind != DataKind.Bytes ? null
-                : ServerFormOf(isText ? value with { Listed = null } : value),
+                : ServerFormOf(isText ? value with { Listed = null } : value, column.HasFloats),
         });
         try
         {
@@ -61,8 +61,8 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
         : column.IsJson && CanonicalText.Parse(Encoding.UTF8.GetBytes(text)) is { } json ? CanonicalText.OfJson(json)
         : text;
 
-    /// <summary>The server reads bytes only in hexadecimal.</summary>
-    private static object? ServerFormOf(RecordValue value)
+    /// <summary>The server reads bytes only in hexadecimal, and keeps the sign of a zero only in a text.</summary>
+    private static object? ServerFormOf(RecordValue value, bool isFloat)
     {
         return value.Json switch
         {
@@ -71,10 +71,11 @@ internal sealed class PostgresTableReader(Database database, string table, Dicti
                 field => field.Key,
                 field => PartOf(field.Value, type => type?.Fields.FirstOrDefault(each => each.Name == field.Key)?.Type)),
             _ when value.ToBytes() is { } bytes => $"\\x{Convert.ToHexStringLower(bytes)}",
+            var number when isFloat && NegativeZero.Is(number) => NegativeZero.Text,
             var other => (object)other,
         };
 
         object? PartOf(JsonNode? part, Func<DataType?, DataType?> typeOf) =>
-            part is null ? null : ServerFormOf(new(part, typeOf(value.Declared), typeOf(value.Listed)));
+            part is null ? null : ServerFormOf(new(part, typeOf(value.Declared), typeOf(value.Listed)), isFloat);
     }
 }

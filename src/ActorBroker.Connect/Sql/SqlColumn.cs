@@ -15,6 +15,9 @@ internal sealed class SqlColumn
     /// <summary>Whether it comes from a row that <see cref="RowChange.HasFixedFields"/>.</summary>
     public bool IsFixed { get; private init; }
 
+    /// <summary>Whether a row has an infinite date. The key of a delete does not count, because it is not stored.</summary>
+    public bool HasInfinity { get; private set; }
+
     /// <summary>The values that are not null.</summary>
     public List<JsonNode> Values { get; } = [];
 
@@ -27,7 +30,9 @@ internal sealed class SqlColumn
             foreach (var (name, value) in row.Key.Concat(row.Fields))
             {
                 var column = columns.GetValueOrDefault(name) ?? (columns[name] = new() { IsFixed = row.HasFixedFields });
-                column.Add(value, row.Types.GetValueOrDefault(name));
+                var declared = row.Types.GetValueOrDefault(name);
+                column.Add(value, declared);
+                column.HasInfinity |= row.Action == RowAction.Upsert && declared?.HasDate() == true && Infinities.IsInfinite(value);
             }
         }
 

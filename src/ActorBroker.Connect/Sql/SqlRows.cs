@@ -5,7 +5,7 @@ using ActorBroker.Registry.Rows;
 namespace ActorBroker.Connect.Sql;
 
 /// <summary>Reads records as changes of SQL tables, with the names that their fields have there.</summary>
-/// <param name="isPostgres">PostgreSQL has system columns, and is the only target with infinite dates.</param>
+/// <param name="isPostgres">PostgreSQL has system columns, and has always got infinite dates.</param>
 internal sealed class SqlRows(ConnectorSettings settings, bool isPostgres)
 {
     /// <summary>The section of the settings <c>renames.TOPIC.FIELD = COLUMN</c>, which apply after <see cref="FieldRules"/>.</summary>
@@ -26,22 +26,32 @@ internal sealed class SqlRows(ConnectorSettings settings, bool isPostgres)
     public IEnumerable<RowChange> Of(SinkBatch batch)
     {
         var rows = batch.Rows(marksJsonNulls: true);
-        if (isPostgres) rows = rows.SelectMany(row => HasExtremes(batch.ContentOf(row.Record)) ? WithInfinities(row) : [row]);
+        rows = WithInfinities(rows, batch);
         return (_renames.Count > 0 ? rows.Select(Rename) : rows).Select(row => row.RenameReserved(_reserved));
     }
 
     private static bool HasExtremes(DecodedRecord content) =>
         Infinities.MayBeExtreme(content.Value) || Infinities.MayBeExtreme(content.Key);
 
+    private IEnumerable<RowChange> WithInfinities(IEnumerable<RowChange> rows, SinkBatch batch)
+    {
+        foreach (var row in rows)
+        {
+            if (row.IsEvent || !HasExtremes(batch.ContentOf(row.Record))) yield return Infinities.RestoreListed(row);
+            else foreach (var form in WithInfinities(row)) yield return form;
+        }
+    }
+
     /// <summary>An infinite date and the last finite one are the same key to a topic, and a tombstone does not say which it means. So a
     /// change of such a key first deletes its other forms.</summary>
-    private static IEnumerable<RowChange> WithInfinities(RowChange row)
+    private IEnumerable<RowChange> WithInfinities(RowChange row)
     {
         var (headers, given) = (row.Record.Headers, row.Key);
+        if (!isPostgres && row.Record.Value is not null && !Infinities.AreListedIn(headers)) return [row];
         if (row.Before is { } before)
         {
             row = row with { EarlierBefore = JsonNulls.Copy(before, keepsMarks: true)!.AsObject() };
-            Infinities.RestoreUnlisted(row.EarlierBefore, row.Types);
+            if (isPostgres) Infinities.RestoreUnlisted(row.EarlierBefore, row.Types);
             Infinities.Restore(before, "before", headers, row.Types);
         }
 

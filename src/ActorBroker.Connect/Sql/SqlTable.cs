@@ -207,9 +207,9 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         if (change.Before is not { Count: > 0 } before) return false;
         if (await DeleteAsync(before, change)) return true;
 
-        // Earlier releases stored JSON strings without quotes, other infinities, and a JSON null as SQL NULL. Look for those forms too.
+        // Earlier releases stored JSON strings without quotes, other infinities, -0 as 0, and a JSON null as SQL NULL.
         var untyped = change with { Types = change.Types.Where(type => type.Value.Kind != DataKind.Json).ToImmutableDictionary() };
-        before = change.EarlierBefore ?? before;
+        before = NegativeZero.Without(change.EarlierBefore ?? before);
         foreach (var types in untyped.Types.Count < change.Types.Count ? [change, untyped] : (RowChange[])[change])
         {
             if (await DeleteAsync(before, types)) return true;

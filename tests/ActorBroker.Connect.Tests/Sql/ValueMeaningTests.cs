@@ -46,6 +46,69 @@ public sealed class ValueMeaningTests(MySqlServers servers, PostgresServer postg
             """;
     }
 
+    [SkippableTheory, InlineData("sqlite"), InlineData("mariadb"), InlineData("mysql")]
+    public async Task A_database_without_infinite_dates_keeps_them_as_text(string kind)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(_postgres, _shared, """
+            CREATE TABLE t (id int, day date, at timestamp, PRIMARY KEY (id, day));
+            INSERT INTO t VALUES (1, '9999-12-31', '2026-01-02 03:04:05.000006')
+            """);
+        var copy = await CreateAsync(kind);
+        await capture.StartAsync("tables=t", "encoding=avro");
+        await capture.ValuesAsync("t", 1);
+        await using var sink = await CopyAsync(capture, copy.To);
+        await sink.ExpectCopiedAsync(1);
+
+        await capture.RunAsync("""
+            INSERT INTO t SELECT 2, 'infinity', '-infinity'; INSERT INTO t SELECT 3, 'infinity', at FROM t WHERE id = 1;
+            INSERT INTO t SELECT 4, 'infinity', NULL; DELETE FROM t WHERE id = 4
+            """);
+
+        await capture.ValuesAsync("t", 6);
+        await sink.ExpectCopiedAsync(3);
+        var at = kind == "sqlite" ? "2026-01-02T03:04:05.000006" : "2026-01-02 03:04:05.000006";
+        Assert.Equal($"9999-12-31|{at}\ninfinity|-infinity\ninfinity|{at}", await copy.RunAsync("SELECT day, at FROM copy ORDER BY id"));
+        await copy.RunAsync("UPDATE copy SET at = '0001-01-01 00:00:00.000000' WHERE id = 2");
+        Assert.Equal(1, Assert.Single(await sink.VerifyAsync()).Different);
+    }
+
+    [SkippableTheory, InlineData("json"), InlineData("avro")]
+    public async Task An_infinite_date_does_not_fit_a_MariaDB_column_of_the_user(string encoding)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(_postgres, _shared, """
+            CREATE TABLE t (id int PRIMARY KEY, at timestamp); INSERT INTO t VALUES (1, 'infinity'), (2, '9999-12-31')
+            """);
+        var copy = await CreateAsync("mariadb");
+        await copy.RunAsync("CREATE TABLE copy (id int PRIMARY KEY, at datetime(6))");
+        await capture.StartAsync("tables=t", $"encoding={encoding}");
+        await using var sink = await CopyAsync(capture, copy.To);
+
+        await sink.ExpectAsync("became a dead letter");
+
+        Assert.Equal("2", await copy.RunAsync("SELECT id FROM copy"));
+        Assert.True(await sink.VerifyAsync() is [{ Equal: 1, Different: 1 }]);
+    }
+
+    [SkippableFact]
+    public async Task A_negative_zero_keeps_its_sign_and_finds_the_row_of_an_earlier_release()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(_postgres, _shared, """
+            CREATE TABLE t (id int, wide float8, narrow real, list float8[]); ALTER TABLE t REPLICA IDENTITY FULL;
+            INSERT INTO t VALUES (1, '-0', '-0', '{-0,0}'), (2, 0, 0, '{}')
+            """);
+        await capture.StartAsync("tables=t", "encoding=avro");
+        await capture.ValuesAsync("t", 2);
+        await using var sink = await CopyAsync(capture, $"to={capture.Database.Address}");
+
+        await sink.ExpectCopiedAsync(2);
+        Assert.Equal("-0|-0|{-0,0}\n0|0|{}", await capture.RunAsync("SELECT wide, narrow, list FROM copy ORDER BY id"));
+        await capture.RunAsync("UPDATE copy SET wide = 0, narrow = 0, list[1] = 0 WHERE id = 1");
+        Assert.NotEqual(0, Assert.Single(await sink.VerifyAsync()).Different);
+        await capture.RunAsync("DELETE FROM t WHERE id = 1");
+        await capture.ValuesAsync("t", 3);
+        await sink.ExpectCopiedAsync(1);
+    }
+
     [SkippableFact]
     public async Task The_last_timestamp_is_infinite_only_in_a_record_of_an_earlier_source()
     {
