@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ActorBroker.Ingest.Tracking;
 
 /// <summary>Corrects an event's time if its request shows that the client's clock is wrong. Such a clock still measures well how long the
@@ -19,25 +17,9 @@ internal static class ClockCorrection
 
     /// <summary>These SDKs write <c>sentAt</c> once, into a batch's file, so an old one may only mean that the device was offline.
     /// </summary>
-    private static bool StoresSentAt(ReadOnlySpan<byte> context)
-    {
-        if (context.IsEmpty) return false;
-
-        var reader = EventFields.ReaderOf(context);
-        return TryEnter(ref reader, "library"u8) && TryEnter(ref reader, "name"u8) && reader.TokenType == JsonTokenType.String
-            && (reader.ValueTextEquals("analytics-kotlin"u8) || reader.ValueTextEquals("analytics-swift"u8)
-                || reader.ValueTextEquals("Analytics-CSharp"u8));
-    }
-
-    /// <summary>Moves from the start of an object to the value of one of its members.</summary>
-    private static bool TryEnter(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
-    {
-        if (reader.TokenType != JsonTokenType.StartObject) return false;
-        for (; reader.Read() && reader.TokenType == JsonTokenType.PropertyName; reader.Skip())
-        {
-            if (reader.ValueTextEquals(name)) return reader.Read();
-        }
-
-        return false;
-    }
+    /// <remarks>Searching for the library's name is cheaper than parsing, and a match elsewhere only leaves a time as it was sent.
+    /// </remarks>
+    private static bool StoresSentAt(ReadOnlySpan<byte> context) =>
+        context.IndexOf("analytics-kotlin\""u8) >= 0 || context.IndexOf("analytics-swift\""u8) >= 0
+        || context.IndexOf("Analytics-CSharp\""u8) >= 0;
 }
