@@ -10,8 +10,19 @@ internal sealed class Database(string address) : IAsyncDisposable
     private NpgsqlConnection? _connection;
     private bool _retriesLocks;
 
-    /// <summary>Reads a setting that is an Npgsql connection string.</summary>
+    /// <summary>Reads a setting that is an Npgsql connection string, for sessions with times in ISO format and UTC.</summary>
     public static string AddressOf(ConnectorContext context, string setting)
+    {
+        var address = LocalAddressOf(context, setting);
+        address.Options += " -c DateStyle=ISO -c TimeZone=UTC";
+
+        // This keyword, or else the worker's variable PGTZ, would override the option.
+        address.Timezone = "UTC";
+        return address.ConnectionString;
+    }
+
+    /// <summary>Like <see cref="AddressOf"/>, for sessions that keep the database's time zone and date style.</summary>
+    public static NpgsqlConnectionStringBuilder LocalAddressOf(ConnectorContext context, string setting)
     {
         var address = ConnectionStrings.OfServer<NpgsqlConnectionStringBuilder>(
             context.Settings, setting, prefix: "", "an Npgsql connection string",
@@ -29,12 +40,12 @@ internal sealed class Database(string address) : IAsyncDisposable
         if (!address.ShouldSerialize("Command Timeout")) address.CommandTimeout = 600;
         (address.Pooling, address.TcpKeepAliveTime) = (false, 30);
         address.ApplicationName ??= $"actorbroker {context.Name}";
-        address.Options += " -c DateStyle=ISO -c TimeZone=UTC -c IntervalStyle=iso_8601 -c bytea_output=hex -c extra_float_digits=3";
+        address.Options += " -c IntervalStyle=iso_8601 -c bytea_output=hex -c extra_float_digits=3";
 
         // All values are read as text, and Npgsql fails at an array of a domain over an array if it knows that type. The replication
         // connection has no other way to this option than its connection string.
         address["Server Compatibility Mode"] = "NoTypeLoading";
-        return address.ConnectionString;
+        return address;
     }
 
     public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
