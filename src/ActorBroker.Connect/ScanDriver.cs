@@ -29,11 +29,31 @@ public class ScanDriver(DbProviderFactory factory)
     {
     }
 
+    /// <summary>Gives a query of the catalog for the names of the columns that the user may read, in their order, invisible ones
+    /// too.</summary>
+    /// <param name="table">The parts of the exact name of a table or a view, without quotes. The last is its own name.</param>
+    /// <returns>With null, or a query without rows, the columns are those of <c>SELECT *</c>.</returns>
+    public virtual string? ColumnsQuery(IReadOnlyList<string> table) => null;
+
+    /// <summary>Gives a query of the catalog for the names of the primary key's columns, in the order of its index.</summary>
+    /// <param name="table">As for <see cref="ColumnsQuery"/>.</param>
+    /// <returns>With null, or a query without rows, the key is what <see cref="System.Data.CommandBehavior.KeyInfo"/> reports.</returns>
+    public virtual string? PrimaryKeyQuery(IReadOnlyList<string> table) => null;
+
+    /// <summary>Gives a query of the catalog for the names of the policies that can hide rows from the user. A table with such a policy
+    /// waits with an alarm, unless the connector has <c>hidden-rows=ignore</c>.</summary>
+    /// <param name="table">As for <see cref="ColumnsQuery"/>.</param>
+    /// <returns>Null if the database has no row-level security.</returns>
+    public virtual string? RowPoliciesQuery(IReadOnlyList<string> table) => null;
+
     /// <summary>Gives the type with which a column is published. It is called before any row is read.</summary>
     /// <returns>A primitive type, <see cref="decimal"/>, <see cref="string"/>, a byte array, <see cref="Guid"/>, <see cref="DateOnly"/>,
     /// <see cref="TimeOnly"/>, <see cref="DateTime"/>, <see cref="DateTimeOffset"/> or <see cref="TimeSpan"/>. Any other type, or null,
     /// keeps the table from being captured, with an alarm.</returns>
     public virtual Type? TypeOf(DbDataReader reader, int ordinal) => reader.GetFieldType(ordinal);
+
+    /// <summary>Gives the digits of a column of the type <see cref="decimal"/>, or null for those of the reader's schema.</summary>
+    public virtual (int Precision, int Scale)? DigitsOf(DbDataReader reader, int ordinal) => null;
 
     /// <summary>Reads a value of the current row that is not NULL.</summary>
     /// <returns>A value of one of the types of <see cref="TypeOf"/>. A number may be its invariant text, with any number of

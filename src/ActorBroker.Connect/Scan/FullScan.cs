@@ -6,8 +6,8 @@ namespace ActorBroker.Connect.Scan;
 
 /// <summary>A piece of work, after which its changes are committed.</summary>
 /// <param name="Rows">What it counts for the throttle.</param>
-/// <param name="HoldsConnection">A statement is still open, so the same work must continue.</param>
-internal readonly record struct ScanStep(int Rows, bool HoldsConnection = false);
+/// <param name="HasWaitingRows">More rows of its statement have been read, which no newer rows of the table must overtake.</param>
+internal readonly record struct ScanStep(int Rows, bool HasWaitingRows = false);
 
 /// <summary>One scan of a table: publishes the rows that differ, and then the deletion of the keys that are gone. A scan that fails
 /// never gets to its deletes.</summary>
@@ -40,7 +40,7 @@ internal sealed class FullScan(
         await foreach (var chunk in reader.ReadAllAsync(ct))
         {
             chunk.Rows.ForEach(Compare);
-            yield return new(chunk.Rows.Count, HoldsConnection: !chunk.IsLast);
+            yield return new(chunk.Rows.Count, HasWaitingRows: !chunk.IsLast);
         }
 
         HasReadAll = true;
@@ -54,6 +54,7 @@ internal sealed class FullScan(
             var unseen = publisher.Rows.NextUnseen(ref after, settings.RangeRows);
             List<byte[]> candidates = confirmsPrevious ? [] : [.. unseen.Where(each => !each.IsObsolete).Select(each => each.Key)];
             await foreach (var step in LookUpAsync(candidates, publisher.PublishFound, ct)) yield return step;
+            await reader.RequireAllRowsAsync(ct);
             foreach (var (key, isObsolete) in unseen) publisher.DeleteUnseen(key, isObsolete);
             yield return new(Rows: 0);
         }

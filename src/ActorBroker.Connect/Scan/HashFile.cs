@@ -28,6 +28,8 @@ internal sealed class HashFile : IDisposable
         _page = Prepare("SELECT hash, generation, slot, key FROM hashes WHERE source = ? AND key > ? ORDER BY key");
     }
 
+    public static string SpaceRemedy => $"Free some space in {Folder}, or start the worker with TMPDIR set to another directory";
+
     /// <summary>Where SQLite puts the file. It takes /tmp if it cannot write to /var/tmp, as in a read-only container.</summary>
     private static string Folder => OperatingSystem.IsWindows() || Environment.GetEnvironmentVariable("TMPDIR") is [_, ..]
         ? Path.TrimEndingDirectorySeparator(Path.GetTempPath())
@@ -100,5 +102,5 @@ internal sealed class HashFile : IDisposable
     private int Check(int result) => result is raw.SQLITE_OK or raw.SQLITE_ROW or raw.SQLITE_DONE ? result
         : throw new ConnectorException(
             $"the worker cannot use its temporary file of row hashes: {raw.sqlite3_errmsg(_connection.Handle).utf8_to_string()}. "
-            + $"Free some space in {Folder}, or start the worker with TMPDIR set to another directory");
+            + SpaceRemedy);
 }

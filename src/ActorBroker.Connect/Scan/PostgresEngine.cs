@@ -9,9 +9,20 @@ namespace ActorBroker.Connect.Scan;
 
 /// <summary>Reads and sends all values in the server's text, so every type works, as a key too. Types that are not built in stay
 /// text.</summary>
-internal sealed class PostgresEngine(ConnectorContext context) : ScanEngine(Preset, AddressOf(context))
+internal sealed class PostgresEngine(ConnectorContext context, bool ignoresHiddenRows)
+    : ScanEngine(Preset, AddressOf(context, ignoresHiddenRows))
 {
     private static readonly ScanDriver Preset = new(NpgsqlFactory.Instance) { ParameterMarker = '$' };
+    private string _user = "";
+
+    /// <summary>As an option of the connection, the style would also replace the database's order of day and month.</summary>
+    public override async Task PrepareSessionAsync(DbConnection connection, CancellationToken ct)
+    {
+        _user = ((NpgsqlConnection)connection).UserName ?? "";
+        await using var command = connection.CreateCommand();
+        command.CommandText = "SET DateStyle = ISO";
+        await command.ExecuteNonQueryAsync(ct);
+    }
 
     public override void Prepare(DbCommand command) => ((NpgsqlCommand)command).AllResultTypesAreUnknown = true;
 
@@ -19,11 +30,25 @@ internal sealed class PostgresEngine(ConnectorContext context) : ScanEngine(Pres
 
     public override string TypeNameOf(DbDataReader reader, int ordinal) => $"{((NpgsqlDataReader)reader).GetDataTypeOID(ordinal)}";
 
-    public override string? TextOf(DbDataReader reader, int ordinal, DataKind kind) =>
-        reader.IsDBNull(ordinal) ? null : reader.GetString(ordinal);
+    public override string? TextOf(DbDataReader reader, int ordinal, ScanColumn column) => reader.IsDBNull(ordinal) ? null
+        : column.Type!.Data.Kind == DataKind.TimestampTz ? PostgresInstants.InUtc(reader.GetString(ordinal))
+        : PostgresInstants.AreIn(column.TypeName) ? PostgresInstants.AllInUtc(reader.GetString(ordinal))
+        : reader.GetString(ordinal);
 
     public override void Bind(DbParameter parameter, ScanColumn column, string text) =>
         (((NpgsqlParameter)parameter).NpgsqlDbType, parameter.Value) = (NpgsqlDbType.Unknown, text);
+
+    /// <summary>The routine tells this refusal from that of a missing grant, in any language.</summary>
+    public override string? RemedyFor(Exception failure) => failure is PostgresException { Routine: "check_enable_rls" }
+        ? $"let the user or the view's owner see all rows (ALTER ROLE {Database.Quote(_user)} BYPASSRLS), {HiddenRowsChoice}"
+        : null;
+
+    public override Task<string[]> ColumnNamesAsync(ScanConnection connection, Relation relation, CancellationToken ct) =>
+        ReadNamesAsync(connection, """
+            SELECT attname FROM pg_attribute
+            WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND has_column_privilege(attrelid, attnum, 'SELECT')
+            ORDER BY attnum
+            """, [ScanStatements.FromOf(Driver, relation)], ct);
 
     public override Task<(string[] Columns, string? Leading)> PrimaryKeyAsync(
         ScanConnection connection, Relation relation, CancellationToken ct) => ReadKeyAsync(connection, """
@@ -47,10 +72,11 @@ internal sealed class PostgresEngine(ConnectorContext context) : ScanEngine(Pres
         return ScanValues.TypeOf(typeof(decimal), precision, scale);
     }
 
-    private static string AddressOf(ConnectorContext context)
+    /// <summary>With <c>row_security</c> off, a statement fails if a policy applies to it, also within a view or a function.</summary>
+    private static string AddressOf(ConnectorContext context, bool ignoresHiddenRows)
     {
-        var address = new NpgsqlConnectionStringBuilder(Database.AddressOf(context, ScanEngines.Setting));
-        address.Options += " -c default_transaction_read_only=on";
+        var address = Database.LocalAddressOf(context, ScanEngines.Setting);
+        address.Options += $" -c default_transaction_read_only=on -c row_security={(ignoresHiddenRows ? "on" : "off")}";
         return address.ConnectionString;
     }
 }

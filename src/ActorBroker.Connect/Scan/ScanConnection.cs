@@ -2,19 +2,15 @@ using System.Data;
 using System.Data.Common;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using ActorBroker.Connect.Capture;
 
 namespace ActorBroker.Connect.Scan;
-
-/// <param name="IsLast">Whether the statement has ended, so that the connection is free for another.</param>
-internal readonly record struct RowChunk(List<string?[]> Rows, bool IsLast);
 
 /// <summary>The one connection of a scan, opened on first use. Each statement is a transaction of its own.</summary>
 /// <remarks>A connection that cannot be opened is a <see cref="ConnectorException"/>. A statement that fails is a
 /// <see cref="TableReadException"/>, and closes the connection.</remarks>
 internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
 {
-    private const int ChunkBytes = 8 * ByteSizes.MiB, CatalogChunkRows = 10_000;
+    private const int CatalogChunkRows = 10_000;
     private DbConnection? _connection;
     private bool _hasRunStatement;
 
@@ -37,29 +33,14 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads a statement's rows. One that fits into a chunk has ended before the caller sees its rows, so the database holds
-    /// nothing for it while they are published.</summary>
+    /// <summary>Reads a statement's rows. It has ended before the caller sees the first, so the database holds nothing for it while
+    /// they are throttled and published. All chunks but the last wait in a file.</summary>
     public async IAsyncEnumerable<RowChunk> ReadAsync(ScanStatement statement, int chunkRows, [EnumeratorCancellation] CancellationToken ct)
     {
-        await using var command = CommandOf(await OpenAsync(ct), statement);
-        var reader = await GuardAsync(() => command.ExecuteReaderAsync(ct), ct);
-        var isLast = false;
-        try
-        {
-            while (!isLast)
-            {
-                var chunk = await GuardAsync(() => ReadChunkAsync(reader, statement, chunkRows, ct), ct);
-                isLast = chunk.IsLast;
-
-                // In Firebird, even a statement that has ended keeps its table from being dropped.
-                if (isLast) await command.DisposeAsync();
-                yield return chunk;
-            }
-        }
-        finally
-        {
-            if (!isLast) await AbandonAsync(command, reader);
-        }
+        using var spool = new RowSpool(statement.Results.Length);
+        var last = await DrainAsync(statement, chunkRows, spool, ct);
+        for (var number = 0; number < spool.Count; number++) yield return new(spool.Read(number), IsLast: false);
+        yield return last;
     }
 
     public async Task<List<string?[]>> ReadAllAsync(ScanStatement statement, CancellationToken ct) =>
@@ -69,7 +50,7 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
     public async Task<T> DescribeAsync<T>(
         ScanStatement statement, CommandBehavior behavior, Func<DbDataReader, T> read, CancellationToken ct)
     {
-        await using var command = CommandOf(await OpenAsync(ct), statement);
+        await using var command = await CommandAsync(statement, ct);
         return await GuardAsync(async () =>
         {
             await using var reader = await command.ExecuteReaderAsync(behavior, ct);
@@ -83,7 +64,7 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         return await GuardAsync(() => connection.GetSchemaAsync(collection, ct), ct);
     }
 
-    /// <summary>Call it before a pause. An empty transaction makes the server release the last statement, which would block DDL.</summary>
+    /// <summary>Call it before any wait. An empty transaction makes the server release the last statement, which would block DDL.</summary>
     public async Task ReleaseAsync(CancellationToken ct)
     {
         if (!engine.DefersClosing || !_hasRunStatement || _connection is not { } connection) return;
@@ -128,6 +109,30 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         await DisposeAsync();
     }
 
+    /// <summary>Runs a statement to its end. Its command is disposed too, or Firebird would not let its table be dropped.</summary>
+    /// <returns>The last chunk. The others are added to the spool.</returns>
+    private async Task<RowChunk> DrainAsync(ScanStatement statement, int chunkRows, RowSpool spool, CancellationToken ct)
+    {
+        await using var command = await CommandAsync(statement, ct);
+        var reader = await GuardAsync(() => command.ExecuteReaderAsync(ct), ct);
+        var (result, chunk) = (new ResultRows(engine, statement, reader), default(RowChunk));
+        try
+        {
+            while (!(chunk = await GuardAsync(() => result.ReadChunkAsync(chunkRows, ct), ct)).IsLast) spool.Add(chunk.Rows);
+            return chunk;
+        }
+        finally
+        {
+            if (!chunk.IsLast) await AbandonAsync(command, reader);
+        }
+    }
+
+    private async Task<DbCommand> CommandAsync(ScanStatement statement, CancellationToken ct)
+    {
+        var connection = await OpenAsync(ct);
+        return await GuardAsync(() => Task.FromResult(CommandOf(connection, statement)), ct);
+    }
+
     private DbCommand CommandOf(DbConnection connection, ScanStatement statement)
     {
         var command = connection.CreateCommand();
@@ -144,46 +149,6 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         return command;
     }
 
-    private async Task<RowChunk> ReadChunkAsync(DbDataReader reader, ScanStatement statement, int chunkRows, CancellationToken ct)
-    {
-        var (columns, rows, bytes) = (statement.Results, new List<string?[]>(), 0L);
-        for (var i = 0; statement.ChecksTypes && i < columns.Length; i++)
-        {
-            if (engine.TypeNameOf(reader, i) != columns[i].TypeName) throw new TableReadException($"{columns[i].Name} has another type");
-        }
-
-        while (rows.Count < chunkRows && bytes < ChunkBytes)
-        {
-            if (!await reader.ReadAsync(ct))
-            {
-                await reader.DisposeAsync();
-                return new(rows, IsLast: true);
-            }
-
-            rows.Add(RowOf(reader, columns));
-            bytes += Change.BytesOf(rows[^1]);
-        }
-
-        return new(rows, IsLast: false);
-    }
-
-    private string?[] RowOf(DbDataReader reader, ScanColumn[] columns)
-    {
-        var (row, place) = (new string?[columns.Length], 0);
-        try
-        {
-            for (; place < row.Length; place++) row[place] = engine.TextOf(reader, place, columns[place].Type!.Data.Kind);
-            return row;
-        }
-        catch (Exception cause) when (cause is FormatException or OverflowException or InvalidCastException or ArgumentException)
-        {
-            // The message of the cause may quote a masked value.
-            var remedy = engine is SqliteEngine ? "add the column to the setting text-columns" : "convert the column in a query";
-            var (name, type) = (columns[place].Name, columns[place].Type!.Data.OrNull(false));
-            throw new TableReadException($"the column {name} has a value that does not fit the type {type}: correct the row, or {remedy}");
-        }
-    }
-
     /// <summary>No exception type is common to all drivers: they also throw I/O, timeout and state errors.</summary>
     private async Task<T> GuardAsync<T>(Func<Task<T>> call, CancellationToken ct)
     {
@@ -194,7 +159,8 @@ internal sealed class ScanConnection(ScanEngine engine) : IAsyncDisposable
         catch (Exception cause) when (!ct.IsCancellationRequested && cause is not TableReadException)
         {
             await DisposeAsync();
-            throw new TableReadException(MessageOf(cause).TrimEnd('.'), cause);
+            var message = MessageOf(cause).TrimEnd('.');
+            throw engine.RemedyFor(cause) is { } remedy ? new($"{message}: {remedy}") : new TableReadException(message, cause);
         }
     }
 }

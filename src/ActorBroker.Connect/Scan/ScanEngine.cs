@@ -2,7 +2,6 @@ using System.Data;
 using System.Data.Common;
 using System.Globalization;
 using ActorBroker.Connect.Capture;
-using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -10,10 +9,17 @@ namespace ActorBroker.Connect.Scan;
 /// <param name="IsInDefaultSchema">Whether its name alone finds it.</param>
 internal sealed record ListedTable(string Schema, string Name, bool IsInDefaultSchema);
 
-/// <summary>What a scan needs from a kind of database. This class uses only what every ADO.NET driver has.</summary>
+/// <summary>A column's comparison with a value that was read from it.</summary>
+/// <param name="Name">Quoted.</param>
+/// <param name="Sign">=, &lt;, &gt; or &gt;=.</param>
+internal readonly record struct Comparison(ScanColumn Column, string Name, string Sign, string Text);
+
+/// <summary>What a scan needs from a kind of database. Its session keeps every setting that gives SQL its meaning, such as the time
+/// zone, so values are brought into our notation after they are read.</summary>
 /// <param name="address">The connection string.</param>
-internal class ScanEngine(ScanDriver driver, string address)
+internal abstract class ScanEngine(ScanDriver driver, string address)
 {
+    protected const string HiddenRowsChoice = "or set hidden-rows=ignore to copy only the visible rows";
     private const int CommandTimeoutSeconds = 600;
 
     public ScanDriver Driver => driver;
@@ -22,7 +28,12 @@ internal class ScanEngine(ScanDriver driver, string address)
     public virtual bool ReconnectsForEachScan => false;
 
     /// <summary>Whether the driver may tell the server only with its next request that a statement is closed, as Firebird's does.</summary>
-    public bool DefersClosing { get; init; }
+    public virtual bool DefersClosing => false;
+
+    /// <summary>Follows a column's name in a condition.</summary>
+    public virtual string IsNull => "IS NULL";
+
+    protected string Address => address;
 
     public virtual DbConnection CreateConnection()
     {
@@ -47,9 +58,11 @@ internal class ScanEngine(ScanDriver driver, string address)
     /// <summary>Describes the columns of a statement's result, without reading a row.</summary>
     public ScanColumn[] ColumnsOf(DbDataReader reader)
     {
-        var digits = new Lazy<DataTable?>(reader.GetSchemaTable);
-        return [.. Enumerable.Range(0, reader.FieldCount).Select(place =>
-            new ScanColumn(reader.GetName(place), TypeNameOf(reader, place), TypeOf(reader, place, () => DigitsOf(digits.Value, place))))];
+        var schema = new Lazy<DataTable?>(reader.GetSchemaTable);
+        return [.. Enumerable.Range(0, reader.FieldCount).Select(ColumnAt)];
+
+        ScanColumn ColumnAt(int place) => new(reader.GetName(place), TypeNameOf(reader, place),
+            TypeOf(reader, place, () => driver.DigitsOf(reader, place) ?? DigitsOf(schema.Value, place)));
     }
 
     /// <summary>Corrects the columns that cannot be read as the driver describes them.</summary>
@@ -60,35 +73,37 @@ internal class ScanEngine(ScanDriver driver, string address)
 
     /// <returns>Null for SQL's NULL.</returns>
     /// <inheritdoc cref="ScanValues.TextOf"/>
-    public virtual string? TextOf(DbDataReader reader, int ordinal, DataKind kind) =>
-        reader.IsDBNull(ordinal) ? null : ScanValues.TextOf(driver.ValueOf(reader, ordinal), kind);
+    public virtual string? TextOf(DbDataReader reader, int ordinal, ScanColumn column) =>
+        reader.IsDBNull(ordinal) ? null : ScanValues.TextOf(driver.ValueOf(reader, ordinal), column.Type!.Data.Kind);
+
+    /// <summary>The SQL that selects a value of a column in the form that <see cref="TextOf"/> reads.</summary>
+    public virtual string Selected(ScanColumn column, string value) => value;
+
+    /// <param name="markerOf">Adds an argument of the column's type, and gives its marker.</param>
+    /// <returns>Null if the column can simply be compared with an argument.</returns>
+    public virtual string? SpecialCondition(Comparison comparison, Func<string, string> markerOf) => null;
 
     public virtual void Bind(DbParameter parameter, ScanColumn column, string text) =>
         driver.Bind(parameter, column.TypeName, ScanValues.ValueOf(text, column.Type!));
 
-    /// <returns>The columns of the primary key, if there is one, and the first column of its index, if that is known.</returns>
-    public virtual async Task<(string[] Columns, string? Leading)> PrimaryKeyAsync(
-        ScanConnection connection, Relation relation, CancellationToken ct)
-    {
-        var schema = await connection.DescribeAsync(
-            ScanStatements.Describe(driver, relation), CommandBehavior.KeyInfo, reader => reader.GetSchemaTable(), ct);
+    /// <returns>Null unless the engine knows what to do about this failure of a statement.</returns>
+    public virtual string? RemedyFor(Exception failure) => null;
 
-        // For a view, a driver may add the keys of its tables as hidden columns.
-        DataRow[] keys = [.. RowsOf(schema).Where(row => ValueIn(row, SchemaTableColumn.IsKey) is true)];
-        if (keys.Any(row => ValueIn(row, SchemaTableOptionalColumn.IsHidden) is true)) return ([], null);
-        var names = Array.ConvertAll(keys, row => $"{row[SchemaTableColumn.ColumnName]}");
-        return (names, names is [var only] ? only : null);
-    }
+    /// <summary>Lists the columns of a table or a view that the user may read, also those that <c>SELECT *</c> leaves out.</summary>
+    /// <returns>Empty if only <c>SELECT *</c> can tell.</returns>
+    public virtual Task<string[]> ColumnNamesAsync(ScanConnection connection, Relation relation, CancellationToken ct) =>
+        Task.FromResult<string[]>([]);
+
+    /// <returns>The columns of the primary key, if there is one, and the first column of its index, if that is known.</returns>
+    public abstract Task<(string[] Columns, string? Leading)> PrimaryKeyAsync(
+        ScanConnection connection, Relation relation, CancellationToken ct);
+
+    /// <summary>Is needed only where a statement succeeds although rows are hidden from it.</summary>
+    /// <exception cref="TableReadException">The user may not see all rows.</exception>
+    public virtual Task RequireAllRowsAsync(ScanConnection connection, Relation relation, CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Lists the tables for a wildcard, without views and system tables.</summary>
-    public virtual async Task<List<ListedTable>> ListAsync(ScanConnection connection, CancellationToken ct) =>
-    [
-        .. from row in RowsOf(await connection.GetSchemaAsync("Tables", ct))
-        let type = $"{ValueIn(row, "TABLE_TYPE") ?? ValueIn(row, "TYPE")}"
-        where !type.Contains("VIEW", StringComparison.OrdinalIgnoreCase) && !type.Contains("SYSTEM", StringComparison.OrdinalIgnoreCase)
-        let schema = $"{ValueIn(row, "TABLE_SCHEMA") ?? ValueIn(row, "OWNER")}"
-        select new ListedTable(schema, $"{row["TABLE_NAME"]}", IsInDefaultSchema: schema.Length == 0),
-    ];
+    public abstract Task<List<ListedTable>> ListAsync(ScanConnection connection, CancellationToken ct);
 
     /// <param name="digits">Gives the precision and the scale of a decimal.</param>
     protected virtual ColumnType? TypeOf(DbDataReader reader, int ordinal, Func<(int Precision, int Scale)> digits)
@@ -98,12 +113,19 @@ internal class ScanEngine(ScanDriver driver, string address)
         return ScanValues.TypeOf(type, precision, scale);
     }
 
+    /// <summary>Runs a query of the catalog that returns one name in each row.</summary>
+    protected static async Task<string[]> ReadNamesAsync(ScanConnection connection, string sql, string[] arguments, CancellationToken ct)
+    {
+        var rows = await connection.ReadAllAsync(new(sql, [.. arguments.Select(text => (ScanColumn.Text, text))], [ScanColumn.Text]), ct);
+        return [.. rows.Select(row => row[0]!)];
+    }
+
     /// <summary>Runs a query of the catalog that returns the columns of a primary key in their order.</summary>
     protected static async Task<(string[] Columns, string? Leading)> ReadKeyAsync(
         ScanConnection connection, string sql, string[] arguments, CancellationToken ct)
     {
-        var rows = await connection.ReadAllAsync(new(sql, [.. arguments.Select(text => (ScanColumn.Text, text))], [ScanColumn.Text]), ct);
-        return ([.. rows.Select(row => row[0]!)], rows.FirstOrDefault()?[0]);
+        var names = await ReadNamesAsync(connection, sql, arguments, ct);
+        return (names, names.FirstOrDefault());
     }
 
     /// <summary>Runs a query of the catalog that returns each table's schema and name, and the default schema.</summary>
@@ -111,9 +133,9 @@ internal class ScanEngine(ScanDriver driver, string address)
         (await connection.ReadAllAsync(new(sql, [], [ScanColumn.Text, ScanColumn.Text, ScanColumn.Text]), ct))
         .ConvertAll(row => new ListedTable(row[0]!, row[1]!, row[0] == row[2]));
 
-    private static IEnumerable<DataRow> RowsOf(DataTable? table) => table?.Rows.Cast<DataRow>() ?? [];
+    protected static IEnumerable<DataRow> RowsOf(DataTable? table) => table?.Rows.Cast<DataRow>() ?? [];
 
-    private static object? ValueIn(DataRow row, string column) =>
+    protected static object? ValueIn(DataRow row, string column) =>
         row.Table.Columns.Contains(column) && !row.IsNull(column) ? row[column] : null;
 
     private static (int Precision, int Scale) DigitsOf(DataTable? schema, int ordinal) =>

@@ -7,6 +7,7 @@ namespace ActorBroker.Connect.Scan;
 internal static partial class ScanEngines
 {
     public const string Setting = "from";
+    private const string MetadataPooling = "Metadata Pooling";
 
     /// <param name="drivers">By their prefixes.</param>
     public static ScanEngine Of(ConnectorContext context, IReadOnlyDictionary<string, ScanDriver> drivers)
@@ -14,11 +15,12 @@ internal static partial class ScanEngines
         var from = context.Settings.Text(
             Setting, "the database: sqlite:FILE, PostgreSQL's like 'Host=db;Database=shop;Username=me', or that after mysql: or mariadb:");
         var prefix = Prefix().Match(from).Groups[1].Value;
+        var ignoresHiddenRows = context.Settings.Choice("hidden-rows", "alarm", "ignore") == "ignore";
         return prefix switch
         {
             _ when drivers.TryGetValue(prefix, out var driver) =>
-                new(driver, AddressOf(context.Settings, $"{prefix}:", driver.Factory)) { DefersClosing = true },
-            "" => new PostgresEngine(context),
+                new DriverEngine(driver, AddressOf(context.Settings, $"{prefix}:", driver.Factory), ignoresHiddenRows),
+            "" => new PostgresEngine(context, ignoresHiddenRows),
             "mysql" or "mariadb" => new MySqlEngine(context, $"{prefix}:"),
             "sqlite" => new SqliteEngine(context.Settings.AllowedPath(from["sqlite:".Length..])),
             _ => throw new ConnectorException(
@@ -41,6 +43,9 @@ internal static partial class ScanEngines
             ? $"the setting {Setting} is not a connection string, like '{prefix}Data Source=db;User Id=me;Password=…'"
             : $"the setting {Setting} has a keyword or a value that the driver of {prefix} refuses, at '{keyword}'");
         DisablePooling(address);
+
+        // Oracle's driver would remember the columns of a statement, by which a scan notices DDL.
+        if (address.ContainsKey(MetadataPooling)) address[MetadataPooling] = "false";
         return address.ConnectionString;
     }
 

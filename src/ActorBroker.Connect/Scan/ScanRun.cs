@@ -45,23 +45,17 @@ internal sealed class ScanRun : IAsyncDisposable
             throttle.Start();
             foreach (var work in NextRound())
             {
-                ScanStep step;
-                do
-                {
-                    step = await work.StepAsync(ct);
-                    work.Scanner.Publisher.StorePosition();
-                    if (HasOutput() || IsReportDue()) yield return TakeBatch(IsReportDue());
-                    await throttle.WaitAsync(step.Rows, ct);
-                }
-                while (step.HoldsConnection);
+                var step = await work.StepAsync(ct);
+                work.Scanner.Publisher.StorePosition();
+                await _context.Connection.ReleaseAsync(ct);
+                if (HasOutput() || IsReportDue()) yield return TakeBatch(IsReportDue());
+                await throttle.WaitAsync(step.Rows, ct);
             }
 
             if (HasOutput() || IsReportDue()) yield return TakeBatch(IsReportDue());
             var waits = _scanners.Values.SelectMany(each => (TimeSpan[])[each.UntilScan, each.UntilPoll]);
             if (waits.Concat([RequestInterval, Settings.Heartbeat]).Min() is { Ticks: > 0 } idle)
             {
-                await _context.Connection.ReleaseAsync(ct);
-
                 // A timer may end a fraction of a millisecond early.
                 await Task.Delay(idle + TimeSpan.FromMilliseconds(1), Clock, ct);
             }
@@ -123,6 +117,8 @@ internal sealed class ScanRun : IAsyncDisposable
             var publisher = new RowPublisher(_context.Capture, Settings, _topic, _file, _scanners.Count, relation.Name);
             await (_scanners[relation.Name] = new(_context, relation, publisher)).DescribeAsync(ct);
         }
+
+        await _context.Connection.ReleaseAsync(ct);
     }
 
     private void ScheduleSnapshots(bool isFirstStart)

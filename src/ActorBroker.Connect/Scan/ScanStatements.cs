@@ -1,4 +1,5 @@
 using System.Globalization;
+using Arguments = System.Collections.Generic.List<(ActorBroker.Connect.Scan.ScanColumn Column, string Text)>;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -6,18 +7,19 @@ namespace ActorBroker.Connect.Scan;
 /// <param name="Results">The columns that it returns.</param>
 internal sealed record ScanStatement(string Sql, IReadOnlyList<(ScanColumn Column, string Text)> Arguments, ScanColumn[] Results)
 {
-    /// <summary>Whether the results are a table's columns, and so must still have their described types.</summary>
-    public bool ChecksTypes { get; init; }
+    /// <summary>Null unless the results are this table's rows, whose columns must still have their described types.</summary>
+    public ScannedTable? Table { get; init; }
 }
 
-/// <summary>All the SQL with which a table is read. It is standard SQL, apart from what the driver says.</summary>
-internal sealed class ScanStatements(ScanDriver driver, ScannedTable table)
+/// <summary>All the SQL with which a table is read. It is standard SQL, apart from what the engine says.</summary>
+internal sealed class ScanStatements(ScanEngine engine, ScannedTable table)
 {
-    /// <summary>Is below the limits on parameters and on the length of a list in every database that we know.</summary>
-    private const int ArgumentsMax = 500;
-    private readonly string _from = FromOf(driver, table.Relation);
+    /// <summary>Is below the limits on the length of a list in every database that we know, and on parameters even with three for
+    /// each value.</summary>
+    private const int ValuesMax = 500;
+    private readonly string _from = FromOf(engine.Driver, table.Relation);
 
-    public int KeysPerLookup => Math.Max(1, ArgumentsMax / table.KeyIndexes.Length);
+    public int KeysPerLookup => Math.Max(1, ValuesMax / table.KeyIndexes.Length);
 
     public static string Quote(ScanDriver driver, string name) => driver.OpeningQuote
         + name.Replace($"{driver.ClosingQuote}", new string(driver.ClosingQuote, 2), StringComparison.Ordinal) + driver.ClosingQuote;
@@ -28,69 +30,94 @@ internal sealed class ScanStatements(ScanDriver driver, ScannedTable table)
         : string.Join('.', relation.Parts.Select(part => Quote(driver, part)));
 
     /// <summary>Returns no rows, only their columns.</summary>
-    public static ScanStatement Describe(ScanDriver driver, Relation relation) =>
-        new($"SELECT * FROM {FromOf(driver, relation)} WHERE 1 = 0", [], []);
-
-    public static string MarkerOf(ScanDriver driver, int index) => driver.ParameterMarker switch
+    /// <param name="columns">Empty for those of <c>SELECT *</c>.</param>
+    public static ScanStatement Describe(ScanDriver driver, Relation relation, string[] columns)
     {
-        '?' => "?",
-        '$' => $"${index + 1}",
-        var named => $"{named}p{index}",
-    };
+        var names = columns is [] ? "*" : string.Join(", ", columns.Select(name => Quote(driver, name)));
+        return new($"SELECT {names} FROM {FromOf(driver, relation)} WHERE 1 = 0", [], []);
+    }
 
     /// <summary>Returns the value at which the range after <paramref name="start"/> ends, or no row if that range is the last.</summary>
     public ScanStatement RangeEnd(string? start, int rows)
     {
-        var (column, skip) = (table.Range!, string.Format(CultureInfo.InvariantCulture, driver.SkipClause, rows - 1));
-        var condition = start is null ? "IS NOT NULL" : $"> {Marker(0)}";
-        return new(
-            $"SELECT {Name(column)} FROM {_from} WHERE {Name(column)} {condition} ORDER BY {Name(column)} {skip}",
-            start is null ? [] : [(column, start)], [column]);
+        var (column, arguments) = (table.Range!, new Arguments());
+        var skip = string.Format(CultureInfo.InvariantCulture, engine.Driver.SkipClause, rows - 1);
+        var condition = start is null ? $"{Name(column)} IS NOT NULL" : Compare(column, ">", start, arguments);
+        return new($"SELECT {Selected(column)} FROM {_from} WHERE {condition} ORDER BY {Name(column)} {skip}", arguments, [column]);
     }
 
     /// <param name="start">Inclusive; null for the first range.</param>
     /// <param name="end">Exclusive; null for the last range.</param>
     public ScanStatement Range(string? start, string? end)
     {
-        if (table.Range is not { } column || (start ?? end) is null) return Rows("");
-        if (start is null) return Rows($" WHERE {Name(column)} < {Marker(0)}", (column, end!));
-        var from = $" WHERE {Name(column)} >= {Marker(0)}";
-        return end is null ? Rows(from, (column, start)) : Rows($"{from} AND {Name(column)} < {Marker(1)}", (column, start), (column, end));
+        var (conditions, arguments) = (new List<string>(), new Arguments());
+        if (start is not null) conditions.Add(Compare(table.Range!, ">=", start, arguments));
+        if (end is not null) conditions.Add(Compare(table.Range!, "<", end, arguments));
+        return Rows(conditions is [] ? "" : $" WHERE {string.Join(" AND ", conditions)}", arguments);
     }
 
-    public ScanStatement OutsideRanges() => Rows($" WHERE {Name(table.Range!)} IS NULL");
+    public ScanStatement OutsideRanges() => Rows($" WHERE {Name(table.Range!)} {engine.IsNull}", []);
 
     /// <param name="keys">At most <see cref="KeysPerLookup"/>.</param>
     public ScanStatement Lookup(IReadOnlyList<string[]> keys)
     {
-        var columns = Array.ConvertAll(table.KeyIndexes, place => table.Columns[place]);
-        var numbers = Enumerable.Range(0, keys.Count);
-        var condition = columns is [var only]
-            ? $"{Name(only)} IN ({string.Join(", ", numbers.Select(Marker))})"
-            : string.Join(" OR ", numbers.Select(ConditionOf));
-        return Rows($" WHERE {condition}", [.. keys.SelectMany(key => columns.Zip(key))]);
+        var (columns, arguments) = (Array.ConvertAll(table.KeyIndexes, place => table.Columns[place]), new Arguments());
+        var conditions = columns is [var only] ? AnyOf(only, keys.Select(key => key[0]), arguments) : keys.Select(ConditionOf);
+        return Rows($" WHERE {string.Join(" OR ", conditions)}", arguments);
 
-        string ConditionOf(int key) =>
-            $"({string.Join(" AND ", columns.Select((column, part) => $"{Name(column)} = {Marker((key * columns.Length) + part)}"))})";
+        string ConditionOf(string[] key) =>
+            $"({string.Join(" AND ", columns.Zip(key, (column, text) => Compare(column, "=", text, arguments)))})";
     }
 
-    public ScanStatement CursorMax() => new($"SELECT MAX({Name(table.Cursor!)}) FROM {_from}", [], [table.Cursor!]);
+    public ScanStatement CursorMax() =>
+        new($"SELECT {engine.Selected(table.Cursor!, $"MAX({Name(table.Cursor!)})")} FROM {_from}", [], [table.Cursor!]);
 
     /// <param name="bound">Null if no row had a value.</param>
     public ScanStatement Poll(string? bound)
     {
-        var name = Name(table.Cursor!);
-        return bound is null ? Rows($" WHERE {name} IS NOT NULL ORDER BY {name}")
-            : Rows($" WHERE {name} > {Marker(0)} ORDER BY {name}", (table.Cursor!, bound));
+        var (column, arguments) = (table.Cursor!, new Arguments());
+        var condition = bound is null ? $"{Name(column)} IS NOT NULL" : Compare(column, ">", bound, arguments);
+        return Rows($" WHERE {condition} ORDER BY {Name(column)}", arguments);
     }
 
-    private ScanStatement Rows(string clauses, params (ScanColumn, string)[] arguments)
+    private ScanStatement Rows(string clauses, Arguments arguments) =>
+        new($"SELECT {string.Join(", ", table.Columns.Select(Selected))} FROM {_from}{clauses}", arguments, table.Columns)
+        {
+            Table = table,
+        };
+
+    /// <summary>Conditions of which one holds if the column has one of the values.</summary>
+    private IEnumerable<string> AnyOf(ScanColumn column, IEnumerable<string> values, Arguments arguments)
     {
-        var names = string.Join(", ", table.Columns.Select(column => Name(column) + column.Conversion));
-        return new($"SELECT {names} FROM {_from}{clauses}", arguments, table.Columns) { ChecksTypes = true };
+        List<string> plain = [];
+        foreach (var text in values)
+        {
+            if (SpecialCondition(column, "=", text, arguments) is { } condition) yield return condition;
+            else plain.Add(text);
+        }
+
+        if (plain is not []) yield return $"{Name(column)} IN ({string.Join(", ", plain.Select(text => Add(column, text, arguments)))})";
     }
 
-    private string Name(ScanColumn column) => Quote(driver, column.Name);
+    private string Compare(ScanColumn column, string sign, string text, Arguments arguments) =>
+        SpecialCondition(column, sign, text, arguments) ?? $"{Name(column)} {sign} {Add(column, text, arguments)}";
 
-    private string Marker(int index) => MarkerOf(driver, index);
+    private string? SpecialCondition(ScanColumn column, string sign, string text, Arguments arguments) =>
+        engine.SpecialCondition(new(column, Name(column), sign, text), value => Add(column, value, arguments));
+
+    /// <returns>The new argument's marker.</returns>
+    private string Add(ScanColumn column, string text, Arguments arguments)
+    {
+        arguments.Add((column, text));
+        return engine.Driver.ParameterMarker switch
+        {
+            '?' => "?",
+            '$' => $"${arguments.Count}",
+            var named => $"{named}p{arguments.Count - 1}",
+        };
+    }
+
+    private string Selected(ScanColumn column) => engine.Selected(column, Name(column));
+
+    private string Name(ScanColumn column) => Quote(engine.Driver, column.Name);
 }

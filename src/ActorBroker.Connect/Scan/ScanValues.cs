@@ -77,6 +77,18 @@ internal static class ScanValues
         var other => other,
     };
 
+    /// <summary>The text of the next timestamp or time of day; null after the last.</summary>
+    public static string? MicrosecondAfter(string text, ColumnType type)
+    {
+        var step = TimeSpan.FromMicroseconds(1);
+        return type.ParseOrKeep(text, out _) switch
+        {
+            DateTime time when DateTime.MaxValue - time >= step => TextOf(time + step, type.Data.Kind),
+            TimeSpan time when (time + step).Days == 0 => DurationOf(time + step),
+            _ => null,
+        };
+    }
+
     /// <summary>Orders two values of a cursor. Text has the order of its characters, which may not be the database's.</summary>
     public static int Compare(string left, string right, ColumnType type) => (ValueOf(left, type), ValueOf(right, type)) switch
     {

@@ -69,7 +69,9 @@ internal sealed class ScanVerifier(
     {
         try
         {
-            return _tables[relation.Name] = await _describer.DescribeAsync(relation, ct);
+            var table = _tables[relation.Name] = await _describer.DescribeAsync(relation, ct);
+            await connection.ReleaseAsync(ct);
+            return table;
         }
         catch (TableReadException failure)
         {
@@ -124,6 +126,7 @@ internal sealed class ScanVerifier(
         var throttle = new RowThrottle(settings.RowsPerSecond, _capture.Clock);
         await foreach (var (rows, _) in new TableReader(connection, table, settings.RangeRows).ReadAllAsync(ct))
         {
+            await connection.ReleaseAsync(ct);
             foreach (var row in rows.Where(row => !hasher.KeyOf(row).IsEmpty)) yield return row;
             await throttle.WaitAsync(rows.Count, ct);
         }

@@ -8,15 +8,12 @@ namespace ActorBroker.Connect.Scan;
 /// <param name="IsNamed">Whether the settings select it without a wildcard.</param>
 internal sealed record Relation(string Name, string[] Parts, bool IsNamed, string? Query = null);
 
-/// <param name="TypeName">The driver's name of its type.</param>
+/// <param name="TypeName">The driver's name of the type in which it is selected.</param>
 /// <param name="Type">Null if its values cannot be published.</param>
 internal sealed record ScanColumn(string Name, string TypeName, ColumnType? Type)
 {
     /// <summary>Describes an argument or a result of a query of the catalog.</summary>
     public static readonly ScanColumn Text = new("", "", ColumnType.Text);
-
-    /// <summary>Follows the column's name where a row is selected. <see cref="TypeName"/> is that of the result.</summary>
-    public string Conversion { get; init; } = "";
 }
 
 /// <summary>A relation with the columns that it had when its scan began.</summary>
@@ -40,4 +37,8 @@ internal sealed record ScannedTable(Relation Relation, SourceTable Source, ScanC
 }
 
 /// <summary>One table cannot be read, which need not stop the others.</summary>
-internal sealed class TableReadException(string message, Exception? innerException = null) : Exception(message, innerException);
+internal sealed class TableReadException(string message, Exception? innerException = null) : Exception(message, innerException)
+{
+    /// <summary>Whether the statement works, but has returned a value that does not fit its column.</summary>
+    public bool IsAboutValue { get; init; }
+}

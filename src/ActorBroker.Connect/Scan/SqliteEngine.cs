@@ -1,4 +1,6 @@
 using System.Data.Common;
+using System.Text;
+using System.Text.Unicode;
 using ActorBroker.Connect.Capture;
 using ActorBroker.Registry.Rows;
 using Microsoft.Data.Sqlite;
@@ -66,6 +68,18 @@ internal sealed class SqliteEngine(string file) : ScanEngine(Preset, AddressOf(f
         var found = (await connection.ReadAllAsync(statement, ct))[0];
         return Array.ConvertAll(columns, column =>
             column with { Type = column.Type ?? TypeOf(found[Array.IndexOf(untyped, column)], layout.KindOf(column.Name)) });
+    }
+
+    /// <summary>SQLite stores any bytes as text, and the driver replaces those that are not UTF-8.</summary>
+    public override string? TextOf(DbDataReader reader, int ordinal, ScanColumn column)
+    {
+        if (reader.IsDBNull(ordinal)) return null;
+        var (value, kind) = (reader.GetValue(ordinal), column.Type!.Data.Kind);
+        if (value is not string text || !text.Contains('\uFFFD', StringComparison.Ordinal)) return ScanValues.TextOf(value, kind);
+        var stored = raw.sqlite3_column_blob(((SqliteDataReader)reader).Handle, ordinal);
+        return kind == DataKind.Bytes ? ScanValues.TextOf(stored.ToArray(), kind)
+            : Utf8.IsValid(stored) ? ScanValues.TextOf(text, kind)
+            : throw new DecoderFallbackException();
     }
 
     public override Task<(string[] Columns, string? Leading)> PrimaryKeyAsync(

@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Scan;
 /// even if a value is rounded on its way, or the database sorts differently than it compares, as MySQL does with an ENUM.</remarks>
 internal sealed class TableReader(ScanConnection connection, ScannedTable table, int rangeRows)
 {
-    public ScanStatements Statements { get; } = new(connection.Engine.Driver, table);
+    public ScanStatements Statements { get; } = new(connection.Engine, table);
 
     public async IAsyncEnumerable<RowChunk> ReadAllAsync([EnumeratorCancellation] CancellationToken ct)
     {
@@ -32,7 +32,20 @@ internal sealed class TableReader(ScanConnection connection, ScannedTable table,
     public IAsyncEnumerable<RowChunk> ReadAsync(ScanStatement statement, CancellationToken ct) =>
         connection.ReadAsync(statement, 2 * rangeRows, ct);
 
+    /// <inheritdoc cref="ScanEngine.RequireAllRowsAsync"/>
+    public Task RequireAllRowsAsync(CancellationToken ct) => connection.Engine.RequireAllRowsAsync(connection, table.Relation, ct);
+
     /// <returns>The statement's only value, or null.</returns>
-    public async Task<string?> ValueAsync(ScanStatement statement, CancellationToken ct) =>
-        (await connection.ReadAllAsync(statement, ct)).FirstOrDefault()?[0];
+    public async Task<string?> ValueAsync(ScanStatement statement, CancellationToken ct)
+    {
+        try
+        {
+            return (await connection.ReadAllAsync(statement, ct)).FirstOrDefault()?[0];
+        }
+        catch (TableReadException misfit) when (misfit.IsAboutValue)
+        {
+            // A scan needs no bound, and will report the value with the key of its row.
+            return null;
+        }
+    }
 }

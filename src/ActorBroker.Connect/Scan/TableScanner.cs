@@ -28,7 +28,7 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
     private (long At, TimeSpan Pause) _nextScan = (context.Clock.GetTimestamp(), TimeSpan.Zero);
     private long _scanStartedAt, _polledAt;
     private long _request, _requestOfScan;
-    private bool _hasFailed, _hasLookupFailed, _hasPollFailed;
+    private bool _hasFailed, _hasLookupFailed, _hasPollFailed, _hasScanWaitingRows;
     private string? _scanProblem, _pollProblem;
 
     public Relation Relation => relation;
@@ -38,11 +38,15 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
     /// <summary>The last description; null if there has been none.</summary>
     public ScannedTable? Table { get; private set; }
 
-    /// <summary>Zero or less while a scan is running or due.</summary>
-    public TimeSpan UntilScan => _scanSteps is not null || _request != _requestOfScan ? TimeSpan.Zero
+    /// <summary>Zero or less while a scan is running or due, unless the rows of a poll are waiting.</summary>
+    public TimeSpan UntilScan => _pollSteps is not null ? TimeSpan.MaxValue
+        : _scanSteps is not null || _request != _requestOfScan ? TimeSpan.Zero
         : _nextScan.Pause - context.Clock.GetElapsedTime(_nextScan.At);
 
-    public TimeSpan UntilPoll => IsPolled ? context.Settings.Interval - context.Clock.GetElapsedTime(_polledAt) : TimeSpan.MaxValue;
+    /// <summary>Zero or less while a poll is running or due, unless the rows of a scan are waiting.</summary>
+    public TimeSpan UntilPoll => _pollSteps is not null ? TimeSpan.Zero
+        : IsPolled && !_hasScanWaitingRows ? context.Settings.Interval - context.Clock.GetElapsedTime(_polledAt)
+        : TimeSpan.MaxValue;
 
     /// <summary>How long changes have been waiting for the running scan. Those of a table with a cursor do not wait for it.</summary>
     public TimeSpan Lag => _scanSteps is null || (_cursor is not null && IsSnapshotDone) ? TimeSpan.Zero
@@ -88,7 +92,12 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
 
         try
         {
-            if (await _scanSteps.MoveNextAsync()) return _scanSteps.Current;
+            if (await _scanSteps.MoveNextAsync())
+            {
+                _hasScanWaitingRows = _scanSteps.Current.HasWaitingRows;
+                return _scanSteps.Current;
+            }
+
             (_hasFailed, _hasLookupFailed) = (false, false);
             await EndScanAsync(_scan?.Problem, ct);
         }
@@ -110,7 +119,7 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
         var step = default(ScanStep);
         try
         {
-            if (await _pollSteps.MoveNextAsync() && (step = _pollSteps.Current).HoldsConnection) return step;
+            if (await _pollSteps.MoveNextAsync() && (step = _pollSteps.Current).HasWaitingRows) return step;
             (_hasPollFailed, _pollProblem) = (false, null);
         }
         catch (TableReadException failure)
@@ -168,14 +177,14 @@ internal sealed class TableScanner(ScanContext context, Relation relation, RowPu
             rows.ForEach(publisher.PublishFound);
             last = rows is [.., var row] ? row[publisher.Table!.CursorIndex] : last;
             if (isLast) _cursor.Advance(last, _polledAt);
-            yield return new(rows.Count, HoldsConnection: !isLast);
+            yield return new(rows.Count, HasWaitingRows: !isLast);
         }
     }
 
     private async Task RestartScanAsync()
     {
         if (_scanSteps is not null) await _scanSteps.DisposeAsync();
-        (_scanSteps, _nextScan) = (null, (context.Clock.GetTimestamp(), TimeSpan.Zero));
+        (_scanSteps, _hasScanWaitingRows, _nextScan) = (null, false, (context.Clock.GetTimestamp(), TimeSpan.Zero));
     }
 
     private async Task EndScanAsync(string? problem, CancellationToken ct)

@@ -5,10 +5,10 @@ using Oracle.ManagedDataAccess.Types;
 
 namespace ScanWorker;
 
-/// <summary>Reads Oracle 12c or later. A DATE has a time of day, and is published as a timestamp.</summary>
+/// <summary>Reads Oracle 19c or later. A DATE has a time of day, and is published as a timestamp.</summary>
 internal sealed class OracleDriver : ScanDriver
 {
-    private const int Whole = -1, FetchBytes = 1024 * 1024;
+    private const int Whole = -1, FetchBytes = 1024 * 1024, ParsedDigitsMax = 38;
 
     public OracleDriver()
         : base(OracleClientFactory.Instance) => ParameterMarker = ':';
@@ -19,6 +19,22 @@ internal sealed class OracleDriver : ScanDriver
         var oracle = (OracleCommand)command;
         (oracle.BindByName, oracle.InitialLONGFetchSize, oracle.InitialLOBFetchSize, oracle.FetchSize) = (true, Whole, Whole, FetchBytes);
     }
+
+    /// <summary>An invisible column has no number.</summary>
+    public override string ColumnsQuery(IReadOnlyList<string> table) => $"""
+        SELECT column_name FROM all_tab_columns WHERE owner = {OwnerOf(table)} AND table_name = {Literal(table[^1])}
+        ORDER BY column_id NULLS LAST, column_name
+        """;
+
+    public override string PrimaryKeyQuery(IReadOnlyList<string> table) => $"""
+        SELECT c.column_name FROM all_constraints k JOIN all_cons_columns c ON c.owner = k.owner AND c.constraint_name = k.constraint_name
+        WHERE k.owner = {OwnerOf(table)} AND k.table_name = {Literal(table[^1])} AND k.constraint_type = 'P' ORDER BY c.position
+        """;
+
+    public override string RowPoliciesQuery(IReadOnlyList<string> table) => $"""
+        SELECT policy_name FROM all_policies WHERE object_owner = {OwnerOf(table)} AND object_name = {Literal(table[^1])}
+        AND enable = 'YES' AND sel = 'YES' AND NOT EXISTS (SELECT 1 FROM session_privs WHERE privilege = 'EXEMPT ACCESS POLICY')
+        """;
 
     /// <summary>The driver would read a NUMBER with few digits as a floating-point number, and an instant without its time zone.</summary>
     public override Type? TypeOf(DbDataReader reader, int ordinal)
@@ -34,9 +50,7 @@ internal sealed class OracleDriver : ScanDriver
     {
         if (IsNumber(reader, ordinal)) return TextOf((OracleDecimal)reader.GetProviderSpecificValue(ordinal));
         if (TypeOf(reader, ordinal) != typeof(DateTimeOffset)) return reader.GetValue(ordinal);
-        var instant = reader.GetProviderSpecificValue(ordinal);
-        var utc = instant is OracleTimeStampLTZ local ? local.ToUniversalTime() : ((OracleTimeStampTZ)instant).ToUniversalTime();
-        return new DateTimeOffset(utc.Value.Ticks, TimeSpan.Zero);
+        return InUtc(reader, ordinal) is { } utc ? new DateTimeOffset(utc.Value.Ticks, TimeSpan.Zero) : DateTimeOffset.MaxValue;
     }
 
     /// <summary>With another type than its column's, a parameter would keep Oracle from using an index, or depend on the session's
@@ -48,9 +62,37 @@ internal sealed class OracleDriver : ScanDriver
         {
             (DateTimeOffset instant, _) => (OracleDbType.TimeStampTZ, new OracleTimeStampTZ(instant.DateTime, "+00:00")),
             (long or decimal or string, OracleDbType.Int16 or OracleDbType.Int32 or OracleDbType.Int64 or OracleDbType.Single
-                or OracleDbType.Double or OracleDbType.Decimal) => (OracleDbType.Decimal, new OracleDecimal($"{value}")),
+                or OracleDbType.Double or OracleDbType.Decimal) => NumberOf($"{value}"),
             (_, var type) => (type, value),
         };
+    }
+
+    private static string OwnerOf(IReadOnlyList<string> table) =>
+        table is [.., var owner, _] ? Literal(owner) : "SYS_CONTEXT('USERENV', 'CURRENT_SCHEMA')";
+
+    private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    /// <returns>Null for an "end of time" that a change of zone moves beyond the year 9999, where the driver fails.</returns>
+    private static OracleTimeStampTZ? InUtc(DbDataReader reader, int ordinal)
+    {
+        try
+        {
+            var instant = reader.GetProviderSpecificValue(ordinal);
+            return instant is OracleTimeStampLTZ local ? local.ToUniversalTime() : ((OracleTimeStampTZ)instant).ToUniversalTime();
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The driver cannot parse the longest numbers. Without a decimal point, the server does so in any language.</summary>
+    private static (OracleDbType, object) NumberOf(string text)
+    {
+        var (digits, point) = (text.Replace(".", "", StringComparison.Ordinal), text.IndexOf('.', StringComparison.Ordinal));
+        return digits.Trim('-', '0').Length <= ParsedDigitsMax
+            ? (OracleDbType.Decimal, new OracleDecimal(text))
+            : (OracleDbType.Varchar2, point < 0 ? digits : $"{digits}E-{digits.Length - point}");
     }
 
     private static bool IsNumber(DbDataReader reader, int ordinal) => reader.GetProviderSpecificFieldType(ordinal) == typeof(OracleDecimal)

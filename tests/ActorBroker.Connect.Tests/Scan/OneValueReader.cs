@@ -9,6 +9,9 @@ namespace ActorBroker.Connect.Tests.Scan;
 /// <param name="convert">What the driver does for <see cref="GetValue"/>.</param>
 internal sealed class OneValueReader(string typeName, Type fieldType, object own, Func<object> convert) : DbDataReader
 {
+    /// <summary>Replaces the value of the driver's own type with one that is created as it is read, which can fail.</summary>
+    public Func<object>? Create { get; init; }
+
     public override int FieldCount => 1;
 
     public override int Depth => 0;
@@ -33,7 +36,7 @@ internal sealed class OneValueReader(string typeName, Type fieldType, object own
 
     public override Type GetProviderSpecificFieldType(int ordinal) => own.GetType();
 
-    public override object GetProviderSpecificValue(int ordinal) => own;
+    public override object GetProviderSpecificValue(int ordinal) => Create?.Invoke() ?? own;
 
     public override object GetValue(int ordinal) => convert();
 

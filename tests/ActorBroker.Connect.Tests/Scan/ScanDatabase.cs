@@ -14,7 +14,7 @@ namespace ActorBroker.Connect.Tests.Scan;
 /// <param name="from">The connector's setting.</param>
 internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposable
 {
-    public const string Postgres = "postgres", MariaDb = "mariadb", Sqlite = "sqlite", Firebird = "firebird";
+    public const string Postgres = "postgres", MariaDb = "mariadb", MySql = "mysql", Sqlite = "sqlite", Firebird = "firebird";
     public const string Oracle = "oracle", SqlServer = "sqlserver";
 
     /// <summary>Names a database of the user's, as the setting <c>from</c> does. The suite creates and drops tables in it.</summary>
@@ -43,8 +43,7 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
     public static ScanDatabase Of(string from) => new(
         from.Split(':')[0] switch
         {
-            "mysql" => MariaDb,
-            (MariaDb or Sqlite or Firebird or Oracle or SqlServer) and var prefix => prefix,
+            (MariaDb or MySql or Sqlite or Firebird or Oracle or SqlServer) and var prefix => prefix,
             _ => Postgres,
         },
         from);
@@ -53,14 +52,14 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
     /// <param name="folder">For a SQLite file.</param>
     public static async Task<ScanDatabase> CreateAsync(string engine, string folder)
     {
-        var (postgres, mariaDb, firebird) = (new PostgresServer(), new MySqlServer(MySqlServers.MariaDb), new FirebirdServer());
+        var (postgres, mySql, firebird) = (new PostgresServer(), new MySqlServer(engine), new FirebirdServer());
         try
         {
             if (engine == Firebird) await firebird.CreateAsync();
             var (from, server) = engine switch
             {
                 Postgres => ((await postgres.CreateAsync()).Address, postgres),
-                MariaDb => ($"mariadb:{(await mariaDb.CreateAsync()).Address}", mariaDb),
+                MariaDb or MySql => ($"{engine}:{(await mySql.CreateAsync()).Address}", mySql),
                 Firebird => ($"firebird:{firebird.Address}", firebird),
                 _ => ($"sqlite:{folder}/{Guid.NewGuid():N}.db", (IDatabaseServer?)null),
             };
@@ -75,7 +74,7 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
         async Task RemoveAsync()
         {
             await postgres.DisposeAsync();
-            await mariaDb.DisposeAsync();
+            await mySql.DisposeAsync();
             await firebird.DisposeAsync();
         }
     }
@@ -85,7 +84,7 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
         DbConnection connection = engine switch
         {
             Postgres => new NpgsqlConnection($"{Address};Pooling=false;GSS Encryption Mode=Disable"),
-            MariaDb => new MySqlConnection($"{Address};Pooling=false"),
+            MariaDb or MySql => new MySqlConnection($"{Address};Pooling=false"),
             Sqlite => new SqliteConnection($"Data Source={Address};Pooling=false"),
             Firebird => new FbConnection(Address),
             Oracle => new OracleConnection(Address),
@@ -136,6 +135,15 @@ internal sealed class ScanDatabase(string engine, string from) : IAsyncDisposabl
     public static string TextOf(IEnumerable<(string Name, string? Value)> row) => string.Join(' ',
         row.Where(cell => cell.Value is not null).Select(cell => $"{cell.Name.ToLowerInvariant()}={cell.Value}")
             .Order(StringComparer.Ordinal));
+
+    /// <summary>Gives new sessions of PostgreSQL, MariaDB or MySQL the zone of Berlin. The last two learn its rules for 2026, and
+    /// forget the setting when they restart.</summary>
+    public Task MoveToBerlinAsync() => engine == Postgres
+        ? RunAsync("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET TimeZone = %L', current_database(), 'Europe/Berlin'); END $$")
+        : RunAsync(
+            "REPLACE INTO mysql.time_zone VALUES (1, 'N')", "REPLACE INTO mysql.time_zone_name VALUES ('Berlin', 1)",
+            "REPLACE INTO mysql.time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST')",
+            "REPLACE INTO mysql.time_zone_transition VALUES (1, 1774746000, 1), (1, 1792890000, 0)", "SET GLOBAL time_zone = 'Berlin'");
 
     /// <summary>Copies the database's files.</summary>
     /// <returns>A function that puts the copy in their place; null for the user's own server.</returns>

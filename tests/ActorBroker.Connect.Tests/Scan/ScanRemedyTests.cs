@@ -213,6 +213,37 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
     }
 
     [Theory]
+    [InlineData("version = 'v1'", "the column version has a value that does not fit the type int64", "chunk-rows=9")]
+    [InlineData("version = 'v1'", "the column version has a value that does not fit the type int64", "cursor=version")]
+    [InlineData("name = CAST(x'4DFC6E' AS text)", "the column name has a text that is not UTF-8", "chunk-rows=9")]
+    public async Task A_value_that_does_not_fit_is_reported_with_the_key_of_its_row(string change, string alarm, string setting)
+    {
+        await CreateAsync("tables=items", setting);
+        await Scan.ScanAsync("items");
+
+        await ChangeAsync($"UPDATE items SET {change} WHERE id = 2");
+
+        Assert.Contains("correct the row with id = 2", await Scan.Operator.ExpectAsync(alarm), StringComparison.Ordinal);
+        Assert.Equal(2, (await Scan.EventsAsync("items")).Count);
+        await ChangeAsync("UPDATE items SET name = 'M' || char(65533) || 'n', version = 3 WHERE id = 2");
+        await ExpectCopyAsync();
+    }
+
+    [Fact]
+    public async Task A_text_that_is_not_UTF_8_is_published_through_a_query()
+    {
+        await Shop.RunAsync("UPDATE items SET name = CAST(x'4DFC6E' AS text)");
+        await CreateAsync("tables=items");
+        Assert.Contains("CAST(name AS blob)", await Scan.Operator.ExpectAsync("is not UTF-8"), StringComparison.Ordinal);
+
+        await Scan.SetAsync("tables=", "query.items=SELECT id, CAST(name AS blob) AS name FROM items", "key=id");
+        await Scan.ScanAsync("items");
+
+        Assert.Equal([@"id=1 name=\x4dfc6e", @"id=2 name=\x4dfc6e"], await Scan.CopyAsync("items"));
+        await Scan.Operator.ExpectHealthyAsync();
+    }
+
+    [Theory]
     [InlineData("'apple'", "items has several rows with apple in the key name")]
     [InlineData("NULL", "items has rows with NULL in the key name")]
     public async Task A_key_that_does_not_identify_its_rows_raises_an_alarm(string name, string alarm)

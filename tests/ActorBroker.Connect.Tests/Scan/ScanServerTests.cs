@@ -150,11 +150,12 @@ public sealed class ScanServerTests : IAsyncLifetime
         Assert.Equal(["id=1 small=0"], await converted.CopyAsync("items"));
     }
 
-    /// <summary>The keys are long, so that the hashes of few rows outgrow the memory of the worker's temporary file.</summary>
+    /// <summary>The keys are long, so that few rows outgrow the memory of the worker's temporary files.</summary>
     [SkippableTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_full_temporary_directory_stops_a_scan_until_it_has_room_or_is_replaced(bool isReplaced)
+    [InlineData(false, "tables=items", "cannot use its temporary file of row hashes")]
+    [InlineData(true, "tables=items", "cannot use its temporary file of row hashes")]
+    [InlineData(false, "query.items=SELECT k FROM items", "cannot keep its rows in a temporary file")]
+    public async Task A_full_temporary_directory_stops_a_scan_until_it_has_room_or_is_replaced(bool isReplaced, string setting, string part)
     {
         const int Rows = 12_000;
         using var disk = SmallDisk.Mount(megabytes: 128);
@@ -167,9 +168,9 @@ public sealed class ScanServerTests : IAsyncLifetime
         await worker.StartAsync(ScanDatabase.Firebird);
         disk.Fill();
 
-        (await _scan.TryCreateAsync(database.From, "tables=items")).Ok();
+        (await _scan.TryCreateAsync(database.From, setting, "key=k")).Ok();
 
-        var error = await _scan.Operator.ExpectAsync("cannot use its temporary file of row hashes");
+        var error = await _scan.Operator.ExpectAsync(part);
         Assert.Contains($"Free some space in {disk.Path}, or start the worker with TMPDIR", error, StringComparison.Ordinal);
         if (isReplaced)
         {

@@ -52,6 +52,34 @@ public sealed class ScanSourceTests(TablesHarness shared) : SqliteScanTest(share
     }
 
     [Fact]
+    public async Task A_throttled_view_keeps_neither_a_writer_nor_another_table_waiting()
+    {
+        await FillAsync(60_000);
+        await Shop.RunAsync("CREATE VIEW names AS SELECT id, name FROM items; CREATE TABLE other (id integer PRIMARY KEY)");
+        await CreateAsync("tables=names,other", "key=id", "rows-per-second=100");
+        await Scan.EventsAsync("names", countMin: 1);
+        await Scan.ScanAsync("other");
+
+        await Shop.RunAsync("INSERT INTO other VALUES (1)");
+
+        Assert.Equal(["c id=1"], await Scan.EventsAsync("other", countMin: 1));
+    }
+
+    [Fact]
+    public async Task A_row_that_waits_for_the_throttle_does_not_replace_a_newer_one_from_the_cursor()
+    {
+        await FillAsync(150);
+        await Shop.RunAsync("CREATE VIEW slow AS SELECT * FROM items");
+        await CreateAsync("tables=slow", "key=id", "cursor=version", "rows-per-second=100", "cursor-overlap=0s");
+        await Scan.EventsAsync("slow", countMin: 1);
+
+        await ChangeAsync("UPDATE items SET name = 'new', version = 9000 WHERE id = 150", "slow");
+
+        var versions = (await Scan.EventsAsync("slow")).Where(each => each.Contains("id=150 ", StringComparison.Ordinal));
+        Assert.Equal(["r id=150 name=fig version=150", "u id=150 name=new version=9000"], versions);
+    }
+
+    [Fact]
     public async Task Views_and_queries_get_the_types_of_their_values()
     {
         await Shop.RunAsync("CREATE VIEW names AS SELECT upper(name) AS name, id / 2.0 AS half FROM items");

@@ -15,7 +15,8 @@ namespace ActorBroker.Connect.Tests.Scan;
 public sealed class VendorDriverTests
 {
     private const string Digits38 = "12345678901234567890123456789012345678";
-    private static readonly ScanEngine Oracle = new(new OracleDriver(), ""), SqlServer = new(new SqlServerDriver(), "");
+    private static readonly ScanEngine Oracle = new DriverEngine(new OracleDriver(), "");
+    private static readonly ScanEngine SqlServer = new DriverEngine(new SqlServerDriver(), "");
     private static readonly DateTime Noon = new(2026, 3, 29, 12, 0, 0, DateTimeKind.Unspecified);
 
     [Theory]
@@ -50,6 +51,60 @@ public sealed class VendorDriverTests
         Assert.Equal(
             "timestamptz 2026-03-29 06:30:00+00 TimeStampTZ", OracleTrip(new("TimeStampTZ", typeof(DateTime), zoned, () => zoned.Value)));
         Assert.Equal("49:00:00.5", Read(Oracle, new("IntervalDS", typeof(TimeSpan), span, () => span.Value)).Text);
+    }
+
+    [Theory]
+    [InlineData($"{Digits38}91", $"{Digits38}91")]
+    [InlineData($"-1.{Digits38}9", $"-1{Digits38}9E-39")]
+    public void An_Oracle_key_of_40_digits_is_bound_as_text(string digits, string bound)
+    {
+        var parameter = Bind<OracleParameter>(Oracle, new("id", "Decimal", ScanValues.TypeOf(typeof(decimal))), digits);
+
+        Assert.Equal((OracleDbType.Varchar2, bound), (parameter.OracleDbType, parameter.Value));
+    }
+
+    [Theory]
+    [InlineData("-05:00", "9999-12-31 23:59:59.999999+00")]
+    [InlineData("+05:00", "9999-12-31 18:59:59+00")]
+    public void Oracles_end_of_time_is_published(string zone, string text)
+    {
+        using var reader = new OneValueReader("TimeStampTZ", typeof(DateTime), OracleTimeStampTZ.Null, () => Noon)
+        {
+            Create = () => new OracleTimeStampTZ(9999, 12, 31, 23, 59, 59, zone),
+        };
+
+        Assert.Equal(text, Read(Oracle, reader).Text);
+    }
+
+    [Fact]
+    public void Oracles_driver_remembers_no_columns()
+    {
+        var settings = new ConnectorSettings(ConnectHarness.Settings("from=oracle:Data Source=db;User Id=me"), new());
+        var drivers = new Dictionary<string, ScanDriver> { ["oracle"] = Oracle.Driver };
+
+        using var connection = ScanEngines.Of(new("shop", "first", settings, null!, TimeProvider.System), drivers).CreateConnection();
+
+        Assert.False(new OracleConnectionStringBuilder(connection.ConnectionString).MetadataPooling);
+    }
+
+    [Theory]
+    [InlineData("dbo", "it's]")]
+    [InlineData("o'ther", "dbo", "orders")]
+    public void SQL_Servers_parser_accepts_the_queries_of_the_catalog(params string[] table)
+    {
+        var driver = SqlServer.Driver;
+        var policies = Assert.IsType<IfStatement>(Parse(driver.RowPoliciesQuery(table)!)).ThenStatement;
+        var executed = Assert.IsType<ExecutableStringList>(Assert.IsType<ExecuteStatement>(policies).ExecuteSpecification.ExecutableEntity);
+        string?[] queries = [driver.ColumnsQuery(table), driver.PrimaryKeyQuery(table), ((StringLiteral)executed.Strings.Single()).Value];
+
+        Assert.All(queries.OfType<string>(), query => Assert.IsType<SelectStatement>(Parse(query)));
+
+        static TSqlStatement Parse(string sql)
+        {
+            var script = (TSqlScript)new TSql110Parser(initialQuotedIdentifiers: true).Parse(new StringReader(sql), out var errors);
+            Assert.Empty(errors.Select(error => $"{sql}: {error.Message}"));
+            return Assert.Single(Assert.Single(script.Batches).Statements);
+        }
     }
 
     [Fact]
@@ -91,7 +146,7 @@ public sealed class VendorDriverTests
         var (money, coarse, id) = (new SqlMoney(1.5m), new SqlDateTime(Noon.AddMilliseconds(3)), new SqlGuid(Guid.AllBitsSet));
         var (version, broken) = (new SqlBinary([0, 0, 0, 0, 0, 0, 7, 209]), new SqlString("a\uDFFF"));
 
-        Assert.Equal("decimal 1.5000 Money", SqlServerTrip(new("money", typeof(decimal), money, () => money.Value)));
+        Assert.Equal("decimal(19,4) 1.5000 Money", SqlServerTrip(new("money", typeof(decimal), money, () => money.Value)));
         Assert.Equal(
             "timestamp 2026-03-29 12:00:00.003 DateTime", SqlServerTrip(new("datetime", typeof(DateTime), coarse, () => coarse.Value)));
         Assert.Equal($"uuid {id} UniqueIdentifier", SqlServerTrip(new("uniqueidentifier", typeof(Guid), id, () => id.Value)));
@@ -132,10 +187,11 @@ public sealed class VendorDriverTests
         {
             Columns = [.. columns.Select((column, place) => new SourceColumn(column.Name, 1, -1, place < keyColumns, place + 1, 0))],
         };
-        var sql = new ScanStatements(SqlServer.Driver, new(relation, source, columns, columns[1], columns[0]));
+        var sql = new ScanStatements(SqlServer, new(relation, source, columns, columns[1], columns[0]));
         ScanStatement[] all =
         [
-            ScanStatements.Describe(SqlServer.Driver, relation), sql.RangeEnd(null, 10), sql.RangeEnd("a", 10), sql.Range(null, null),
+            ScanStatements.Describe(SqlServer.Driver, relation, []), ScanStatements.Describe(SqlServer.Driver, relation, ["id", "x]y"]),
+            sql.RangeEnd(null, 10), sql.RangeEnd("a", 10), sql.Range(null, null),
             sql.Range(null, "a"), sql.Range("a", "b"), sql.Range("b", null), sql.OutsideRanges(), sql.CursorMax(), sql.Poll(null),
             sql.Poll("a"), sql.Lookup([.. Enumerable.Repeat(Enumerable.Repeat("k", keyColumns).ToArray(), sql.KeysPerLookup)]),
         ];
@@ -156,8 +212,8 @@ public sealed class VendorDriverTests
     private static (ScanColumn Column, string Text) Read(ScanEngine engine, OneValueReader reader)
     {
         var column = Assert.Single(engine.ColumnsOf(reader));
-        var text = engine.TextOf(reader, 0, column.Type!.Data.Kind)!;
-        column.Type.ParseOrKeep(text, out var problem);
+        var text = engine.TextOf(reader, 0, column)!;
+        column.Type!.ParseOrKeep(text, out var problem);
         Assert.Null(problem);
         return (column, text);
     }
