@@ -20,21 +20,33 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
 
     private string[] Tables => [_items, _stock, _view];
 
+    private bool IsOurPostgres => database is { Engine: ScanDatabase.Postgres, Server: not null };
+
+    private bool IsOurMariaDb => database is { Engine: ScanDatabase.MariaDb, Server: not null };
+
+    /// <summary>A column of the view that depends on the session's time zone.</summary>
+    private string LocalHour => IsOurPostgres ? ", to_char(to_timestamp(amount * 3600), 'HH24') AS local_hour"
+        : IsOurMariaDb ? ", HOUR(FROM_UNIXTIME(amount * 3600)) AS local_hour"
+        : "";
+
     private int Key => _random.Next(1, KeysMax);
 
     private string Region => Regions[_random.Next(Regions.Length)];
 
     public async Task RunAsync()
     {
+        if (IsOurPostgres || IsOurMariaDb) await database.MoveToBerlinAsync();
+        if (IsOurPostgres) await database.RunAsync($"CREATE USER {_scan.Name} IN ROLE pg_read_all_data");
+        var from = IsOurPostgres ? $"{database.From};Username={_scan.Name}" : database.From;
         await database.RunAsync(
             $"CREATE TABLE {_items} (id int NOT NULL PRIMARY KEY, name varchar(30), amount int, version int)",
             CreateStock(keyHasRegion: true),
-            $"CREATE VIEW {_view} AS SELECT id, name FROM {_items} WHERE amount > 2");
+            $"CREATE VIEW {_view} AS SELECT id, name{LocalHour} FROM {_items} WHERE amount > 2");
         try
         {
             for (var i = 0; i < 4; i++) await InsertAsync();
             (await _scan.TryCreateAsync(
-                database.From, $"tables={string.Join(',', Tables)}", $"key.{_view}=id", $"cursor.{_items}=version", "chunk-rows=7",
+                from, $"tables={string.Join(',', Tables)}", $"key.{_view}=id", $"cursor.{_items}=version", "chunk-rows=7",
                 "rows-per-second=2000", "cursor-overlap=300ms")).Ok();
 
             // A SQL sink stops at a change of the key, so it leaves that table out.
@@ -67,7 +79,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
         Func<Task>[] faults =
         [
             AddColumnAsync, RetypeColumnAsync, DropColumnAsync, RecreateWithOtherKeyAsync, DeleteMostAsync, BackUpOrRestoreAsync,
-            BackUpOrRestoreAsync, KillWorkerAsync, KillWorkerAsync, KillDatabaseAsync, AddPartitionAsync, SnapshotAsync,
+            BackUpOrRestoreAsync, KillWorkerAsync, KillWorkerAsync, KillDatabaseAsync, AddPartitionAsync, SnapshotAsync, HideRowsAsync,
         ];
         var plan = faults.Concat(_random.GetItems(ordinary, Steps - faults.Length)).ToArray();
         _random.Shuffle(plan);
@@ -75,7 +87,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
     }
 
     private string CreateStock(bool keyHasRegion) => $"CREATE TABLE {_stock} (region varchar(20) NOT NULL, code int NOT NULL, units int, "
-        + $"PRIMARY KEY ({(keyHasRegion ? "region, code" : "code")}))";
+        + $"{(IsOurMariaDb ? "cost int INVISIBLE DEFAULT 7, " : "")}PRIMARY KEY ({(keyHasRegion ? "region, code" : "code")}))";
 
     /// <summary>A duplicate key is part of the workload: whether two spellings are one key is up to the database.</summary>
     private async Task TryAsync(params IEnumerable<string> statements)
@@ -150,7 +162,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
         await database.RunAsync($"ALTER TABLE {_items} " + database.Engine switch
         {
             ScanDatabase.Sqlite => $"DROP {column}; ALTER TABLE {_items} ADD {column} varchar(30)",
-            ScanDatabase.MariaDb or ScanDatabase.Oracle => $"MODIFY {column} varchar(30)",
+            ScanDatabase.MariaDb or ScanDatabase.MySql or ScanDatabase.Oracle => $"MODIFY {column} varchar(30)",
             ScanDatabase.SqlServer => $"ALTER COLUMN {column} varchar(30)",
             _ => $"ALTER COLUMN {column} TYPE varchar(30)",
         });
@@ -199,6 +211,21 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
         await _scan.Operator.RunAsync("snapshot", _stock);
     }
 
+    /// <summary>The policy hides too few rows for the limit on deletes.</summary>
+    private async Task HideRowsAsync()
+    {
+        if (!IsOurPostgres) return;
+        await CheckAsync();
+        await database.RunAsync($"CREATE POLICY most ON {_items} USING (id % 3 > 0); ALTER TABLE {_items} ENABLE ROW LEVEL SECURITY");
+        await _scan.ScanAsync(_items);
+        await ExpectCopyAsync(_items);
+        await database.RunAsync($"DROP POLICY most ON {_items}; ALTER TABLE {_items} DISABLE ROW LEVEL SECURITY");
+    }
+
+    private async Task ExpectCopyAsync(string table) => Assert.Equal(
+        await database.RowsAsync($"SELECT *{(IsOurMariaDb && table == _stock ? ", cost" : "")} FROM {table}"),
+        await _scan.CopyAsync(table));
+
     private async Task CheckAsync()
     {
         await _scan.ScanAsync(Tables);
@@ -211,7 +238,7 @@ internal sealed class ScanModel(ConnectHarness harness, ScanDatabase database, F
 
         var offsets = await _scan.OffsetsAsync();
         Assert.Null(KnownLosses.AlarmOf(_scan.Name, new(offsets)) ?? Connect.Capture.SourceAlarms.Read(new(offsets)));
-        foreach (var table in Tables) Assert.Equal(await database.RowsAsync($"SELECT * FROM {table}"), await _scan.CopyAsync(table));
+        foreach (var table in Tables) await ExpectCopyAsync(table);
     }
 
     private async Task CheckWithToolAsync()
