@@ -78,6 +78,18 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             : ResultPrinter.ExportAsync(engine, sql, format, Path.Combine(scratch, "result"), context.Io, Ct));
     }
 
+    /// <summary>A topic of change events that has lost its start lacks the rows that have not changed since.</summary>
+    private async Task RefuseIfRowsExpiredAsync(TopicDescription topic)
+    {
+        var configs = (await context.Admin.DescribeConfigsAsync(topic.Name, ct: Ct)).ToDictionary(each => each.Name, each => each.Value);
+        var limit = ((string[])["retention.ms", "retention.bytes"]).FirstOrDefault(name => configs[name] is not ['-', ..]);
+        if (limit is null || configs["cleanup.policy"]?.Contains("delete", StringComparison.Ordinal) != true) return;
+        if ((await TableTail.OffsetsAsync(context.Admin, topic, OffsetSpec.Earliest, Ct)).All(start => start == 0)) return;
+        throw new CliException(
+            $"topic {topic.Name} lacks the rows whose change events have expired ({limit}={configs[limit]}): query only recent changes "
+            + $"with --since, or run `actorbroker topics alter {topic.Name} --config {limit}=-1` and take a snapshot at its source");
+    }
+
     private async Task<string> ViewOfAsync(TopicDescription topic)
     {
         var stored = await source.FindAsync(topic, Ct);
@@ -92,6 +104,9 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         {
             await context.Io.WarnAsync($"topic {topic.Name}: left out {rejected} of the log's records, which do not fit the columns");
         }
+
+        var hasDatabaseRows = table.Metadata.Layout.Mode == TableMode.Upsert && table.State.Latest is not null;
+        if (stored is null && _since is null && hasDatabaseRows) await RefuseIfRowsExpiredAsync(topic);
 
         // Merging rewrites the files that still hold a column's values in its earlier type.
         while (stored is null && table.State.ConvertBefore > 0) await table.MergeAsync(Ct);

@@ -52,6 +52,24 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
         Assert.Equal([$"{{\"x\":{json}}}"], (await QueryAsync($"select {expression} x", "--format", "json")).Ok().Lines);
 
     [Fact]
+    public async Task A_topic_of_changes_that_has_lost_its_start_is_refused()
+    {
+        const string Sql = "select count(*) n from changes";
+        (string?, string?)[] rows = [.. Enumerable.Range(1, 2).Select(id =>
+            ($$"""{"id":{{id}}}""", $$$"""{"before":null,"after":{"id":{{{id}}}},"op":"r","source":{"table":"t"}}"""))];
+        await shared.Harness.ProduceAsync("changes", rows);
+        await shared.Harness.Client.Admin.DeleteRecordsAsync(new("changes", 0), new(1));
+
+        var refused = await QueryAsync(Sql);
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Equal(["n", "1"], (await QueryAsync(Sql, "--since", "1h", "--format", "csv")).Ok().Lines);
+        (await CliRun.OfAsync([.. refused.Error.Split('`')[1].Split(' ')[1..], "-b", shared.Harness.Node.Bootstrap])).Ok();
+        await shared.Harness.ProduceAsync("changes", rows);
+        Assert.Equal(["n", "2"], (await QueryAsync(Sql, "--format", "csv")).Ok().Lines);
+    }
+
+    [Fact]
     public async Task Since_keeps_the_rows_from_that_instant_on()
     {
         await shared.Harness.Client.Admin.CreateTopicAsync(new NewTopic("dated", Configs: ConnectHarness.Settings("retention.ms=-1")));
