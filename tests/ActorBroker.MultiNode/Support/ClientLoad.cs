@@ -107,7 +107,9 @@ internal sealed class ClientLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _stopReading.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_producing, _consuming));    // VerifyAsync reports failures
+
+        // VerifyAsync reports failures. librdkafka can deadlock when a node shuts down, which must not hang the other specs.
+        await Task.WhenAny(Task.WhenAll(_producing, _consuming)).WaitAsync(TimeSpan.FromMinutes(1));
         _consumer.Dispose();
         _producer.Dispose();
         _stop.Dispose();
