@@ -91,7 +91,7 @@ internal static class CdcModel
 
     /// <summary>Turns off the schema registry's compatibility check. With the check, the connector stops at the first column that changes
     /// its type, which would end most runs early.</summary>
-    private static async Task AllowAllSchemaChangesAsync(ConnectHarness harness)
+    public static async Task AllowAllSchemaChangesAsync(ConnectHarness harness)
     {
         var request = new RegistryRequest("PUT", ["config"], _ => null, """{"compatibility":"NONE"}"""u8.ToArray());
         var response = await new SchemaRegistry(harness.Client).AnswerAsync(request, default);

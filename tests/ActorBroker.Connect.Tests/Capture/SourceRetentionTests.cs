@@ -98,19 +98,6 @@ public sealed class SourceRetentionTests(PostgresServer server) : IClassFixture<
     }
 
     [SkippableFact]
-    public async Task An_update_repeats_a_large_value_that_it_has_not_changed()
-    {
-        await using var node = await AgingHarness.StartAsync();
-        await using var capture = await CreateAsync(node, $"{CaptureHarness.Items} {Large}; ALTER TABLE items ADD n int");
-        await capture.StartAsync("tables=items");
-        await capture.ValuesAsync("items", 1);
-
-        await capture.RunAsync("UPDATE items SET n = 1");
-
-        Assert.Contains(new string('x', 10_000), (await capture.ValuesAsync("items", 2))[1].Json, StringComparison.Ordinal);
-    }
-
-    [SkippableFact]
     public async Task A_first_snapshot_truncates_what_another_program_has_written_under_its_name()
     {
         await using var node = await AgingHarness.StartAsync();

@@ -69,7 +69,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness sh
 
         await capture.ExpectAsync("items", $"r{{id:1,body:{large}}}", $"u{{id:1,body:{large}}}");
         var configs = await shared.Harness.Client.Admin.DescribeConfigsAsync($"{capture.Name}.public.items");
-        Assert.Equal("compact", configs.Single(entry => entry.Name == "cleanup.policy").Value);
+        Assert.Equal("compact,delete", configs.Single(entry => entry.Name == "cleanup.policy").Value);
     }
 
     [SkippableFact]

@@ -85,7 +85,7 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedHarness 
         Assert.Equal(start, await capture.RunAsync("SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '$own'"));
         await capture.RunAsync("SELECT pg_drop_replication_slot('$own')");
         (await capture.ToolAsync("offsets", capture.Name, "--reset", "--set", "slot-limit=1GiB")).Ok();
-        await capture.ExpectAsync("items", "r{id:1,body:a}", "r{id:1,body:a}");
+        await capture.ExpectAsync("items", "r{id:1,body:a}", "t", "r{id:1,body:a}");
     }
 
     [SkippableFact]

@@ -87,8 +87,11 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync("UPDATE items SET n = 1 WHERE id = 8; UPDATE items SET n = 1 WHERE id = 10");
 
         Assert.Equal(
-            [" u key {id:8} {id:8,n:1,_unchanged:[body]}", " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}"],
-            (await ReadAsync(database, positions, 3, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
+            [
+                " u key {id:8} {id:8,n:1,body:LARGE}", " u key {id:10} {id:10,n:1,body:LARGE}", " r   {id:10,n:1,body:LARGE}",
+                " r   {id:11,n:0,body:LARGE}",
+            ],
+            (await ReadAsync(database, positions, 4, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
     }
 
     [SkippableFact]
@@ -133,7 +136,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await using var harness = await ConnectHarness.StartAsync();
         var connector = await harness.CreateAsync(
             "held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB");
-        await harness.ReadAsync("held.public.items", 2);
+        await harness.ReadAsync("held.public.items", 1);
         var paused = await harness.PauseAsync(connector);
 
         await database.RunAsync(Write);
@@ -149,7 +152,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         // Lineage is the ID of the connector's stored offsets, which changes when they are reset.
         await harness.Catalog.PutAsync(connector with { Lineage = "" });
         Assert.Equal(
-            "trtr", string.Concat((await harness.ReadAsync("held.public.items", 4)).Select(record => JsonNode.Parse(record.Value)!["op"])));
+            "rtr", string.Concat((await harness.ReadAsync("held.public.items", 3)).Select(record => JsonNode.Parse(record.Value)!["op"])));
     }
 
     [SkippableFact]

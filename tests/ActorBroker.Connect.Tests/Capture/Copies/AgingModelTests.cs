@@ -10,6 +10,7 @@ public abstract class AgingModelTests
         await using var servers = Create();
         await servers.StartAsync();
         await using var node = await AgingHarness.StartAsync();
+        await CdcModel.AllowAllSchemaChangesAsync(node.Connect);    // for MongoDB's typed seeds, whose fields change their types
         AgingRun[] runs = [.. CdcModel.Seeds().Select(seed => new AgingRun(node.Connect, servers, seed))];
         await EachAsync(run => run.StartAsync(KindOf(servers)));
 
