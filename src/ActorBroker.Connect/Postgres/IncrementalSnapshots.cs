@@ -1,5 +1,4 @@
 using ActorBroker.Connect.Capture;
-using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 

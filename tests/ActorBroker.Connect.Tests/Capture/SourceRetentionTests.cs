@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Connect.Tests.Postgres;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Capture;
 
