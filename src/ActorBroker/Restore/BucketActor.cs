@@ -1,7 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
-using ActorBroker.Partitions;
 using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;
@@ -13,7 +12,7 @@ internal sealed record BucketWriteStarting : IDeadLetterSuppression;
 
 /// <summary>Runs one round of <see cref="BucketMaintenance"/> at a time, sends its requests, and reports its failures.</summary>
 /// <remarks>Started only on a node that uses its object store.</remarks>
-internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
+internal sealed class BucketActor : RequestingActor, IDisposable
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
@@ -22,26 +21,20 @@ internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
     private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(30);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<RequestId, TaskCompletionSource<IReply?>> _requests = [];
     private readonly CancellationTokenSource _stopped = new();
     private readonly BucketContext _node;
     private readonly BucketMaintenance _maintenance;
-    private long _nextRequest;
     private long _succeededAt;
 
     public BucketActor(BucketContext node)
+        : base(ReplyTimeout)
     {
         _node = node with { Actor = Self };
         _maintenance = new BucketMaintenance(_node, _log, _stopped.Token);
         _succeededAt = node.Clock.GetTimestamp();
         Receive<RoundTick>(tick => { _ = RunRoundAsync(); });
         Receive<RoundEnded>(OnRoundEnded);
-        Receive<Send>(OnSend);
-        Receive<RequestTimedOut>(late => Complete(late.Id, null));
-        Receive<IReply>(reply => Complete(reply.Id, reply));
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Makes the node's writes to the object store depend on its cluster owning the store's prefix.</summary>
     /// <param name="broker">Receives <see cref="BucketWriteStarting"/>.</param>
@@ -96,34 +89,7 @@ internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
         }
     }
 
-    private void OnSend(Send send)
-    {
-        var id = new RequestId(++_nextRequest, 0);
-        _requests.Add(id, send.Reply);
-        Timers.StartSingleTimer(id, new RequestTimedOut(id), ReplyTimeout);
-        send.Target.Tell(send.Request(id));
-    }
-
-    private void Complete(RequestId id, IReply? reply)
-    {
-        if (_requests.Remove(id, out var waiting))
-        {
-            Timers.Cancel(id);
-            waiting.SetResult(reply);
-        }
-        else
-        {
-            (reply as Fetched)?.Batches?.Dispose();
-        }
-    }
-
-    /// <summary>Command: send a request. <paramref name="Reply"/> gets null after a timeout.</summary>
-    internal sealed record Send(IActorRef Target, Func<RequestId, object> Request, TaskCompletionSource<IReply?> Reply)
-        : IDeadLetterSuppression;
-
     private sealed record RoundTick : IDeadLetterSuppression;
 
     private sealed record RoundEnded(Exception? Failure) : IDeadLetterSuppression;
-
-    private sealed record RequestTimedOut(RequestId Id);
 }

@@ -1,6 +1,4 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
-using ActorBroker.Coordination;
 using ActorBroker.Groups;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
@@ -41,23 +39,10 @@ internal sealed record BucketContext(
     /// <summary>Any topic that the cluster has not created by itself.</summary>
     public string? UserTopic => Image.Topics.Keys.FirstOrDefault(name => !InternalNames.HasPrefix(name) && name != AuditTopic);
 
-    /// <summary>Unlike Akka's Ask, this uses no thread pool or real timer, so it runs in the simulation.</summary>
-    /// <exception cref="StepFailedException">The request was refused, or timed out.</exception>
-    public async Task<T> AskAsync<T>(IActorRef target, Func<RequestId, object> request)
-        where T : class, IReply
-    {
-        var reply = new TaskCompletionSource<IReply?>();
-        Actor.Tell(new BucketActor.Send(target, request, reply), ActorRefs.NoSender);
-        return await reply.Task switch
-        {
-            T expected => expected,
-            null => throw new StepFailedException($"{target.Path.Name} did not respond in time"),
-            ControllerRefused refused => throw new StepFailedException(refused.Message),
-            CoordinatorMissing missing => throw new StepFailedException(missing.Reason),
-            var other => throw new StepFailedException($"{target.Path.Name} responded with {other}"),
-        };
-    }
+    /// <inheritdoc cref="RequestingActor.AskAsync"/>
+    public Task<T> AskAsync<T>(IActorRef target, Func<RequestId, object> request)
+        where T : class, IReply => RequestingActor.AskAsync<T>(Actor, target, request);
 }
 
-/// <summary>A step of a snapshot or restore cannot be done now. The next round retries it.</summary>
+/// <summary>A step of a <see cref="RequestingActor"/> cannot be done now. The next round retries it.</summary>
 internal sealed class StepFailedException(string message) : Exception(message);

@@ -2,11 +2,13 @@ using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using Akka.Actor;
 
 namespace ActorBroker.Restore;
 
 /// <summary>Reads and writes a small compacted partition of texts on the node that leads it.</summary>
-internal sealed class CompactedRecords(BucketContext node, TopicPartition name, PartitionRoute leader)
+/// <param name="requester">A <see cref="RequestingActor"/>.</param>
+internal sealed class CompactedRecords(IActorRef requester, TopicPartition name, PartitionRoute leader)
 {
     private const int BatchBytes = 256 * ByteSizes.KiB;
 
@@ -14,12 +16,10 @@ internal sealed class CompactedRecords(BucketContext node, TopicPartition name, 
     public async Task<(SortedDictionary<string, string> Values, long End)> ReadAsync()
     {
         SortedDictionary<string, string> values = new(StringComparer.Ordinal);
-        var next = (await node.AskAsync<OffsetFound>(
-            leader.Actor, id => new FindOffset(id, OffsetQuery.Earliest, -1, leader.Epoch))).Offset;
+        var next = (await AskAsync<OffsetFound>(id => new FindOffset(id, OffsetQuery.Earliest, -1, leader.Epoch))).Offset;
         while (true)
         {
-            var fetched = await node.AskAsync<Fetched>(
-                leader.Actor, id => new Fetch(id, next, ByteSizes.MiB, 0, leader.Epoch) { IsCommittedOnly = true });
+            var fetched = await AskAsync<Fetched>(id => new Fetch(id, next, ByteSizes.MiB, 0, leader.Epoch) { IsCommittedOnly = true });
             using var batches = fetched.Batches;
             if (batches is { } read && Apply(read.Bytes.Span, fetched.Aborted, values) is not BatchError.None and var error)
             {
@@ -35,7 +35,7 @@ internal sealed class CompactedRecords(BucketContext node, TopicPartition name, 
         }
     }
 
-    public async Task AppendAsync(IReadOnlyList<KeyValuePair<string, string>> values)
+    public async Task AppendAsync(IReadOnlyList<KeyValuePair<string, string>> values, TimeProvider clock)
     {
         for (var at = 0; at < values.Count;)
         {
@@ -43,12 +43,15 @@ internal sealed class CompactedRecords(BucketContext node, TopicPartition name, 
             for (; at < values.Count && (batch.Count == 0 || batch.SizeInBytes + values[at].Value.Length < BatchBytes); at++)
             {
                 var (key, value) = (Encoding.UTF8.GetBytes(values[at].Key), Encoding.UTF8.GetBytes(values[at].Value));
-                batch.Add(node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), key, value);
+                batch.Add(clock.GetUtcNow().ToUnixTimeMilliseconds(), key, value);
             }
 
-            await node.AskAsync<Appended>(leader.Actor, id => new Append(id, batch.ToLease(), Acks.All) { CurrentEpoch = leader.Epoch });
+            await AskAsync<Appended>(id => new Append(id, batch.ToLease(), Acks.All) { CurrentEpoch = leader.Epoch });
         }
     }
+
+    private Task<T> AskAsync<T>(Func<RequestId, object> request)
+        where T : class, IReply => RequestingActor.AskAsync<T>(requester, leader.Actor, request);
 
     private static BatchError Apply(
         ReadOnlySpan<byte> bytes, IReadOnlyList<AbortedTransaction> aborted, SortedDictionary<string, string> values)

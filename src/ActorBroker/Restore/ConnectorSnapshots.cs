@@ -73,10 +73,10 @@ internal sealed class ConnectorSnapshots(BucketContext node, CancellationToken c
             var done = snapshots.Select(snapshot => snapshot.Split('/')[^2]).ToHashSet();
             foreach (var (name, leader) in LeaderPartitions(topic).Where(each => !done.Contains($"{each.Name.Partition}")).ToList())
             {
-                var records = new CompactedRecords(node, name, leader);
+                var records = new CompactedRecords(node.Actor, name, leader);
                 var (existing, _) = await records.ReadAsync();
                 var wanted = planned.Partitions.ElementAtOrDefault(name.Partition) ?? [];
-                await records.AppendAsync([.. wanted.Where(each => !existing.ContainsKey(each.Key))]);
+                await records.AppendAsync([.. wanted.Where(each => !existing.ContainsKey(each.Key))], node.Clock);
                 await SaveAsync(name, leader);
                 done.Add($"{name.Partition}");
             }
@@ -96,7 +96,7 @@ internal sealed class ConnectorSnapshots(BucketContext node, CancellationToken c
 
     private async Task SaveAsync(TopicPartition name, PartitionRoute leader)
     {
-        var (values, end) = await new CompactedRecords(node, name, leader).ReadAsync();
+        var (values, end) = await new CompactedRecords(node.Actor, name, leader).ReadAsync();
         await _writer.WriteAsync(
             $"{node.Names.ConnectorTopic(leader.TopicId)}/{name.Partition}", leader.Epoch,
             CheckedObjects.Encode(new Dictionary<string, string>(values), SnapshotJson.Default.DictionaryStringString));
