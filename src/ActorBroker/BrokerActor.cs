@@ -6,6 +6,7 @@ using ActorBroker.Delays;
 using ActorBroker.Gateway;
 using ActorBroker.Groups;
 using ActorBroker.History;
+using ActorBroker.Holds;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Membership.SlowDisks;
@@ -85,6 +86,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly IActorRef _diskSpeed;
     private readonly IActorRef _groups;
     private readonly IActorRef _transactions;
+    private readonly IActorRef _retention;
     private readonly List<IActorRef> _waitingForReady = [];
     private readonly Dictionary<TopicPartition, LeaderEpoch?> _missingLeaders = [];
     private readonly IActorRef _kafka;
@@ -112,8 +114,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var events = _events = settings.KeepsEvents ? new EventRecorder(Self, settings.NodeId, storage.Clock) : null;
 
         // Arguments are copied to locals, because Props.Create compiles any other expression, which would dominate the startup time.
-        var (self, identity, disk, clock, interval) =
-            (settings.NodeId, environment.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
+        var (self, identity, disk, clock) = (settings.NodeId, environment.Identity, storage, storage.Clock);
         var (defaults, partitionSettings, cleaning, flushThreads) =
             (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
@@ -140,7 +141,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var alarms = Context.ActorOf(AlarmActor.Props(self, storage.Disposal), "alarms");
         var deadLetters = StartDeadLetters(metadata, served, environment.NewId, transport, alarms);
         var shares = StartShares(new(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters, storage.Disposal));
-        Context.ActorOf(Props.Create(() => new RetentionSchedulerActor(partitions, interval)), "janitor");
+        _retention = StartRetention(new(self, storage, new ClusterMetadata(image, _controller), directory, partitions, transport));
         StartDiskWatch(storage, settings.Space, events);
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
         var security = _audit is null
@@ -179,6 +180,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         storage.Ranks.Connect(
             _settings.NodeId, id => _image.Current.Nodes.TryGetValue(id, out var node) ? (node.IsDrained, node.IsLeaving) : default);
         storage.Disposal.Connect(_image, _settings.Cluster.TrashRetention, _log);
+        storage.SinkHolds = ConnectorTopics.BeforeFirstReading(_image);
         BucketActor.Fence(storage.Bucket, _image, _settings.NodeId, Self);
         storage.Bucket.Ownership!.Admission = new BucketHistoryCheck(storage, _image, _settings.NodeId).RunAsync;
     }
@@ -198,6 +200,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var (self, defaults) = (_settings.NodeId, _settings.TopicDefaults);
         return Context.ActorOf(
             Props.Create(() => new DeadLettersActor(self, defaults, metadata, directory, newId, transport, alarms)), "dead-letters");
+    }
+
+    private IActorRef StartRetention(HoldContext context)
+    {
+        var (node, interval) = (context, _settings.RetentionCheckInterval);
+        return Context.ActorOf(Props.Create(() => new RetentionSchedulerActor(node, interval)), "janitor");
     }
 
     private void StartDiskWatch(NodeStorage disk, DiskSpaceSettings space, EventRecorder? events)
@@ -268,6 +276,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<DiskSpeedReport>(_diskSpeed.Forward);
         Receive<IShareRpc>(_services.Shares.Forward);
         Receive<ISchemaRpc>(rpc => _services.Validation!.Actor.Forward(rpc));
+        Receive<IConnectorRpc>(_retention.Forward);
         Receive<ICoordinatorRpc>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
         Receive<LeadershipTransferred>(_ => OnTransferred());
@@ -394,7 +403,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private void OnClockMoved()
     {
-        _partitions.Tell(new ApplyRetention());
+        _retention.Tell(new CheckRetention());
         _groups.Tell(new ExpireOffsets());
         _services.Shares.Tell(ShareTick.Instance);
     }
@@ -473,6 +482,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _lastImage = image;
+        _retention.Tell(new MetadataChanged());
         var traffic = _views.Directory.Traffic;
         if (traffic.Count > image.Topics.Count)
         {

@@ -55,6 +55,7 @@ internal static class Program
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["tables"] = (seed, nodes, trace) => new TableWriters(seed, nodes, trace) { IsTiered = true },
         ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),
+        ["sink-outages"] = (seed, nodes, trace) => new SinkOutages(seed, nodes, trace) { IsTiered = true },
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),
         ["restore"] = (seed, nodes, trace) => new ClusterRestores(seed, nodes, trace) { IsTiered = true },

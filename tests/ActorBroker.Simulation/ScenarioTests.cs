@@ -61,6 +61,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("tiered-keys --seed 201", 2)]
     [InlineData("tables", 2)]
     [InlineData("sink-tasks", 2)]
+    [InlineData("sink-outages", 2)]
     [InlineData("linked-clusters", 2)]
     public async Task A_scenario_keeps_its_invariants(string scenario, int seeds)
     {

@@ -1,8 +1,7 @@
-using System.IO.Enumeration;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
-using ActorBroker.Messages.Delivery;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Administration.Lineage;
 
@@ -52,12 +51,6 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
 
     private static long? KnownLagOf(TopicProgress topic) => topic is { Lag: > 0 } or { State: LinkState.Following } ? topic.Lag : null;
 
-    /// <summary>Whether a sink's wildcards skip the topic.</summary>
-    private static bool NeedsFullName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
-        || DeadLetterAdmin.IsDeadLetterTopic(topic)
-        || topic.EndsWith("dead-letters" + InternalNames.ReplayedSuffix, StringComparison.Ordinal);
-
-    /// <summary>The setting <c>topics</c> of a link or mirror names topics of another cluster.</summary>
     private List<string> ReadsOf(ConnectorDescription connector)
     {
         if (connector.Kind == TableNames.Kind)
@@ -66,9 +59,8 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
             return topics.Any(topic => topic.Name == name && TableNames.ConnectorOf(name, topic.Id) == connector.Name) ? [name!] : [];
         }
 
-        var setting = connector.Kind is ConnectorFacts.LinkKind or "mirror" ? null : connector.Settings.GetValueOrDefault("topics");
-        var patterns = (setting ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return [.. topics.Select(topic => topic.Name).Where(topic => patterns.Contains(topic) || Array.Exists(
-            patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false) && !NeedsFullName(topic)))];
+        return SinkTopics.Of(connector.Kind, connector.Settings) is { } selected
+            ? [.. topics.Select(topic => topic.Name).Where(selected.Includes)]
+            : [];
     }
 }

@@ -12,7 +12,7 @@ internal readonly record struct CleaningPlan(Offset From, Offset To, Offset Tomb
         SegmentList segments, CleanerCheckpoint checkpoint, Offset stable, CleaningRules rules, RetentionTime time)
     {
         var from = Offset.Max(checkpoint.To, segments.First.BaseOffset);
-        var dirty = DirtyRange.Of(segments, from, stable, rules, time);
+        var dirty = DirtyRange.Of(segments, from, Offset.Min(stable, rules.DirtyEndMax), rules, time);
         var tombstonesEnd = Offset.Min(checkpoint.CompactedForAtLeast(rules.TombstoneRetention, time), rules.TombstonesMax);
         if (dirty.NeedsCompaction(rules, time.DeletionMs)) return new CleaningPlan(from, dirty.End, tombstonesEnd);
         var hasExpiredTombstones = checkpoint.FirstTombstone != Offset.None && checkpoint.FirstTombstone < tombstonesEnd;

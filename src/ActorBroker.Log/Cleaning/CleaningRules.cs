@@ -9,4 +9,8 @@ namespace ActorBroker.Log;
 /// Tombstones at or above this offset are kept, because another replica may still have the records that they delete.
 /// </param>
 internal sealed record CleaningRules(
-    double DirtyRatioMin, TimeSpan LagMin, TimeSpan? LagMax, TimeSpan TombstoneRetention, Offset TombstonesMax);
+    double DirtyRatioMin, TimeSpan LagMin, TimeSpan? LagMax, TimeSpan TombstoneRetention, Offset TombstonesMax)
+{
+    /// <summary>A segment that ends beyond this offset is not compacted, and supersedes nothing.</summary>
+    public Offset DirtyEndMax { get; init; } = new(long.MaxValue);
+}

@@ -82,6 +82,8 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Seriali
         ["share-ends-found"] = typeof(ShareEndsFound),
         ["read-schemas"] = typeof(ReadSchemas),
         ["schemas-read"] = typeof(SchemasRead),
+        ["read-connector-topic"] = typeof(ReadConnectorTopic),
+        ["connector-topic-read"] = typeof(ConnectorTopicRead),
     };
 
     /// <summary>The keys are the names on the wire, and stay when a type is renamed.</summary>

@@ -9,10 +9,14 @@ namespace ActorBroker.Sessions;
 internal static class FullDisk
 {
     /// <summary>Returns why a partition rejects writes, or null.</summary>
+    /// <remarks>The connectors' small topics are exempt, as committed offsets are. A sink may hold what fills the disk, and only a write to
+    /// them resumes it, commits its progress or deletes it.</remarks>
     public static string? WhyRefused(NodeServices node, TopicPartition partition) =>
-        node.Storage.Space.Shortage is { } shortage ? $"{partition}: {shortage}"
-        : node.Storage.Space.HasPeersLowOnSpace ? WhyNoMajority(node, partition)
-        : null;
+        node.Storage.Space is { Shortage: null, HasPeersLowOnSpace: false } ? null
+        : partition.Topic.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal)
+            && node.Storage.Space.Pressure != DiskPressure.Critical ? null
+        : node.Storage.Space.Shortage is { } shortage ? $"{partition}: {shortage}"
+        : WhyNoMajority(node, partition);
 
     /// <summary>The retriable error for <see cref="WhyRefused"/>. Without a majority, looking for another leader would not help.</summary>
     public static ErrorCode ErrorOf(NodeServices node, TopicPartition partition) =>

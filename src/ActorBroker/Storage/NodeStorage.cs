@@ -41,6 +41,9 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
 
     internal RecordDisposal Disposal => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Files, DataFolder, Clock, Space));
 
+    /// <summary>The <c>RetentionSchedulerActor</c> replaces it.</summary>
+    internal SinkHolds SinkHolds { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = SinkHolds.None;
+
     internal DiskSpeed Speed { get; } = new();
 
     internal NodeRanks Ranks => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Space));

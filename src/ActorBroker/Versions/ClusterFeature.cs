@@ -5,9 +5,12 @@ namespace ActorBroker.Versions;
 /// <param name="Name">A noun phrase for messages.</param>
 internal sealed record ClusterFeature(string Name)
 {
+    /// <summary>Nodes read the sinks' offsets from each other. A single node needs no finalization for it.</summary>
+    public static readonly ClusterFeature SinkHolds = new("retention that waits for sinks");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

@@ -20,7 +20,7 @@ public sealed class ClusterUpgradeTests : IDisposable
         await using var node = await StartAsync("1.5.0", Hold);
 
         var status = (await RunAsync(node, "cluster upgrade status")).Ok().Output;
-        Assert.Matches(@"(?s)can return to 1\.5\.0\s+next: verify.*upgrade finalize", status);
+        Assert.Matches(@"(?s)can return to 1\.5\.0\s+waiting: [^\n]*waits for sinks[^\n]*\s+next: verify.*upgrade finalize", status);
         Assert.Matches(@"(?s)upgrade-pending.*can return to 1\.5\.0", (await RunAsync(node, "doctor --json")).Output);
         Assert.Equal("format=8", FormatOf(node));
 

@@ -28,6 +28,8 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
 
     protected BrokerClient Client { get; private set; } = null!;
 
+    protected Machine ClientMachine { get; private set; } = null!;
+
     protected NodeRequests Calls { get; private set; } = null!;
 
     protected Node AnyNode => Nodes[World.Random.Next(Nodes.Length)];
@@ -119,6 +121,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
         gossip.Begin(Nodes);
         await Task.WhenAll(started.Select(node => node.ReadyAsync()));
         (var host, Client) = ClientHost.Start(World, Network, started);
+        ClientMachine = host.Machine!;
         Calls = new NodeRequests(World, new HostNetwork(Network, host), nodeCount);
         await AwaitReadyAsync();
         await RunAsync();

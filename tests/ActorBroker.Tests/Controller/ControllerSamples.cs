@@ -92,6 +92,8 @@ internal static class ControllerSamples
         new ShareEndsFound(Guid.AllBitsSet, [7, -1]),
         new ReadSchemas(Guid.AllBitsSet, Guid.AllBitsSet, 7),
         new SchemasRead(Guid.AllBitsSet, Guid.AllBitsSet, [1, 2], 8, 9, null),
+        new ReadConnectorTopic(Request, Id, 3),
+        new ConnectorTopicRead(new(Request, Id, 3), Configs, null),
         new DeadLettersForwarded(new Guid(1, 2, 3, new byte[8]), "no leader"),
         new MarkersWritten("tx", 9, [new TopicPartition("orders", 1)]),
     ];

@@ -18,7 +18,7 @@ public static class Layers
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Migration", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller", "ActorBroker.Alarms",
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares",
-        "ActorBroker.Restore",
+        "ActorBroker.Restore", "ActorBroker.Holds",
         "ActorBroker.Undo", "ActorBroker.Scrubbing", "ActorBroker.Validation",
         "ActorBroker.Sessions", "ActorBroker.Gateway", "ActorBroker.Testing",
     ];

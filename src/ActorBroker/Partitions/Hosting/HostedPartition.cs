@@ -125,7 +125,7 @@ internal sealed class HostedPartition(
 
     /// <summary>Passes a retention command to the partition's actor. A passivated partition is activated only if its log may need deletion,
     /// tiering or compaction.</summary>
-    public void Apply(ApplyRetention command, Log.RetentionTime time, IActorRef host)
+    public void Apply(ApplyRetention command, Log.RetentionTime time, SinkHolds holds, IActorRef host)
     {
         var nowMs = time.DeletionMs;
         if (Actor is { } actor)
@@ -133,7 +133,8 @@ internal sealed class HostedPartition(
             actor.Tell(command);
         }
         else if (State == HostedState.Passivated && Closed is { } log
-            && (log.IsRetentionDue(Settings, nowMs) || log.IsTieringDue(Settings, nowMs) || log.IsCompactionDue(Settings, nowMs)))
+            && (log.IsRetentionDue(Settings, nowMs) || log.IsCompactionDue(Settings, nowMs)
+                || log.IsTieringDue(Settings, holds.FirstUnread(name, topicId), nowMs)))
         {
             Route.Tell(command, host);
         }

@@ -315,7 +315,7 @@ internal sealed class PartitionShardActor : ReceiveActor, IWithTimers
         var now = Log.RetentionTime.Of(_node.Storage.Clock);
         foreach (var partition in _registry.All)
         {
-            partition.Apply(command, now, Self);
+            partition.Apply(command, now, _node.Storage.SinkHolds, Self);
         }
     }
 

@@ -99,11 +99,10 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
         End();
     }
 
-    /// <summary>If the topic is exported to a table, the rules keep the tombstones that are not exported yet, because the table would
-    /// otherwise keep the deleted rows.</summary>
     private CleaningRules RulesOf(TopicSettings topic, Offset tombstonesMax) => new(
         topic.DirtyRatioMin, topic.CompactionLagMin, topic.CompactionLagMax, topic.TombstoneRetention,
-        Offset.Min(tombstonesMax, topic.Table.FirstNeededOffset(partition.TopicId, partition.Name.Partition)));
+        Offset.Min(tombstonesMax, partition.FirstUncopied(topic)))
+    { DirtyEndMax = partition.UnreadBySinks };
 
     /// <summary>Sets a timer for the next check, because a compaction lag or the tombstone retention can expire long before the node's next
     /// retention check.</summary>

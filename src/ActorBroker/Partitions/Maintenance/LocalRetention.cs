@@ -15,8 +15,7 @@ internal static class LocalRetention
             return;
         }
 
-        var firstNeeded = Offset.Min(
-            topic.Table.FirstNeededOffset(context.TopicId, context.Name.Partition), replica.Keys?.StartMax ?? replica.Log.Offsets.End);
+        var firstNeeded = Offset.Min(context.FirstUncopied(topic), replica.Keys?.StartMax ?? replica.Log.Offsets.End);
         replica.Deferred.DeleteBefore(replica.Log.RetentionStart(topic.AgeMax, topic.BytesMax, firstNeeded));
     }
 }

@@ -67,12 +67,14 @@ internal sealed record PassivatedLog(
         MayAwaitCompaction(topic) || (topic.IsCompacted && Uncompacted?.IsRollDue(topic, Bytes, nowMs) == true);
 
     /// <summary>Whether this leader has work in the object store, or might have.</summary>
-    public bool IsTieringDue(TopicSettings topic, long nowMs) => Epoch != LeaderEpoch.None && Remote switch
+    /// <param name="unread">See <see cref="PartitionContext.UnreadBySinks"/>.</param>
+    public bool IsTieringDue(TopicSettings topic, Offset unread, long nowMs) => Epoch != LeaderEpoch.None && Remote switch
     {
         { } any when any.HasGarbage || any.Sweep.IsDue(nowMs) => true,
         { IsDisabled: false } root => (topic.Tiering.Uploads && root.End < End) || topic.Tiering.DeletesAll
             || root.IsExpiryDue(topic, root.End < End ? Bytes : 0, End.Value, nowMs)
-            || root.Summary.IsCompactionDue(topic, End.Value, nowMs) || RemoteErasure.MayHold(root, topic, new(root.Erasure.Wanted)),
+            || root.Summary.IsCompactionDue(topic, Offset.Min(End, unread).Value, nowMs, awaitsSinks: unread < root.End)
+            || RemoteErasure.MayHold(root, topic, new(root.Erasure.Wanted)),
         _ => topic.Tiering.Uploads && End > Offset.Zero,
     };
 

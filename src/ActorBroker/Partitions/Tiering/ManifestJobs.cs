@@ -30,6 +30,9 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
     private CompactionStep? _compacted;
     private int _last = Compaction;
     private long _stamp;
+
+    /// <summary>Where the sinks stood when the running step of a pass began, and when the last step that ended a pass did.</summary>
+    private Offset _unreadOfStep = Offset.None, _unreadOfLastPass = Offset.None;
     private bool _hasFailed;
     private bool _hasStartedSinceFailure;
 
@@ -54,10 +57,8 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
 
     private Offset TombstonesKeptFrom => Offset.Min(NeededFrom, replica.Keys?.TombstonesMax ?? Log.Offsets.End);
 
-    /// <summary>Delayed records and the topic's table still need the records from here on.</summary>
-    private Offset NeededFrom => Offset.Min(
-        Log.DelayedFrom ?? Log.Offsets.End,
-        actor.Topic.Table.FirstNeededOffset(actor.PartitionContext.TopicId, actor.PartitionContext.Name.Partition));
+    /// <summary>Delayed records, the topic's table and its sinks still need the records from here on.</summary>
+    private Offset NeededFrom => Offset.Min(Log.DelayedFrom ?? Log.Offsets.End, actor.PartitionContext.FirstUncopied(actor.Topic));
 
     private PartitionLog Log => replica.Log;
 
@@ -78,6 +79,11 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         if ((_tasks[_last].TryFinish(out var written) && written is null) || hasPassFailed)
         {
             (_hasFailed, _hasStartedSinceFailure) = (true, false);
+        }
+
+        if (compacted is { After.Progress.Pass: null })
+        {
+            _unreadOfLastPass = _unreadOfStep;
         }
 
         if (written is null)
@@ -112,7 +118,10 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
             && (_last == Repair || Loss is null) && (_last == Erasure || !IsDue(Erasure, committed))
             && _resources.Compactions.CurrentCount > 0)
         {
-            var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock);
+            var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock)
+            {
+                DirtyEndMax = (_unreadOfStep = actor.PartitionContext.UnreadBySinks).Value,
+            };
             var (keptFrom, localCleanEnd) = (TombstonesKeptFrom.Value, LocalCleanEnd);
             _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom, localCleanEnd), cancel));
         }
@@ -148,7 +157,12 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         NeedsOwnManifest || root.Sweep.IsDue(NowMs) || (_hasFailed && !IsDue(Upload, root) && !IsPassDue(root));
 
     private bool IsPassDue(RemoteRoot root) => replica.Keys?.AllowsCompaction != false
-        && root.Summary.IsCompactionDue(actor.Topic, Math.Min(TombstonesKeptFrom.Value, LocalCleanEnd), DeletionMs);
+        && Math.Min(TombstonesKeptFrom.Value, LocalCleanEnd) is var keptFrom
+        && root.Summary.IsCompactionDue(actor.Topic, keptFrom, DeletionMs, AwaitsSinks(root));
+
+    /// <summary>Whether a pass would find no new segment that the sinks have read. It would leave compaction as due as before.</summary>
+    private bool AwaitsSinks(RemoteRoot root) => actor.PartitionContext.UnreadBySinks is var unread && unread < root.End
+        && (unread.Value <= Math.Max(root.Summary.CleanedTo, root.Summary.Start) || unread == _unreadOfLastPass);
 
     private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
     {

@@ -17,6 +17,9 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
     private readonly ArrayBufferWriter<byte> _read = new();
     private readonly ArrayBufferWriter<byte> _rewritten = new();
 
+    /// <inheritdoc cref="CleaningRules.DirtyEndMax"/>
+    public long DirtyEndMax { get; init; } = long.MaxValue;
+
     private RemoteSummary Before => editor.Summary;
 
     /// <summary>Writes the new objects, and leaves the manifest to <see cref="CompactionStep.ApplyAsync"/>.</summary>
@@ -99,7 +102,8 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
                 return pass;
             }
 
-            if (!RemoteSummary.IsCompactable(topic, editor.RetentionTimeOf(segment, segments), editor.DeletionMs))
+            if (segment.End > DirtyEndMax
+                || !RemoteSummary.IsCompactable(topic, editor.RetentionTimeOf(segment, segments), editor.DeletionMs))
             {
                 return pass with { MapEnd = pass.MappedTo };
             }

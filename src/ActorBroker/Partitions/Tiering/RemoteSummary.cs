@@ -46,8 +46,7 @@ internal sealed record RemoteSummary(
         Start, End, Bytes, MaxTimestamp, CompleteMs, OldestEnd, OldestBytes, OldestMs,
         CleanedTo, DirtyBytes, DirtySinceMs, DirtyNewestMs, TombstonesEnd, TombstonesNext, TombstonesMs);
 
-    /// <param name="keptFrom">Records with delayed delivery, or the export to the topic's Iceberg table, still need the tombstones from
-    /// here on.</param>
+    /// <param name="keptFrom">Delayed records, the topic's table or a sink still need the tombstones from here on.</param>
     public bool AreTombstonesDue(TopicSettings topic, long keptFrom, long nowMs) =>
         TombstonesNext > 0 && TombstonesNext <= keptFrom && nowMs - TombstonesMs >= topic.TombstoneRetention.TotalMilliseconds;
 
@@ -55,9 +54,10 @@ internal sealed record RemoteSummary(
     public bool MayStartTombstoneRetention(long localCleanEnd) =>
         TombstonesMs == AwaitsLocalLogs && TombstonesNext > 0 && TombstonesNext <= localCleanEnd;
 
-    public bool IsCompactionDue(TopicSettings topic, long keptFrom, long nowMs) => topic.IsCompacted
-        && (Progress.Pass is not null || AreTombstonesDue(topic, keptFrom, nowMs) || IsFullPassDue(topic, nowMs)
-            || AreDeletionsDue(topic, nowMs));
+    /// <param name="awaitsSinks">The uncompacted segments must stay as they are.</param>
+    public bool IsCompactionDue(TopicSettings topic, long keptFrom, long nowMs, bool awaitsSinks = false) => topic.IsCompacted
+        && (Progress.Pass is not null || AreTombstonesDue(topic, keptFrom, nowMs)
+            || (!awaitsSinks && (IsFullPassDue(topic, nowMs) || AreDeletionsDue(topic, nowMs))));
 
     /// <summary>Whether to compact all segments, any of which can hold overwritten records. The dirty ratio keeps the cost of such a pass
     /// in proportion to the new records.</summary>
