@@ -39,10 +39,12 @@ internal static class Diagnosis
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, sample, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
         var trash = await DiskChecks.MeasureTrashAsync(admin, sample, ct);
+        var sinks = new SinkHoldChecks(admin, sample, configs, ct);
+        var held = await CheckAsync("sinks that hold records", () => sinks.FindAsync(client));
         return
         [
-            .. AlarmChecks.Of(sample), .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security, trash),
-            .. TopicChecks.Of(sample, configs), .. found.SelectMany(each => each),
+            .. AlarmChecks.Of(sample), .. NoticeChecks.Of(sample), .. NodeChecks.Of(sample, admin.Options.Security, trash, sinks.LargestOn),
+            .. TopicChecks.Of(sample, configs), .. found.SelectMany(each => each), .. held,
         ];
 
         Task<IEnumerable<Finding>> WithAllNodes(Func<Task<IEnumerable<Finding>>> check) =>

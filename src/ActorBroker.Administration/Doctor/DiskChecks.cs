@@ -19,8 +19,9 @@ internal static class DiskChecks
             .ToLookup(each => each.Node, each => each.Entry);
     }
 
+    /// <param name="sink">The finding of the sink that holds most of the disk, if any. A lower retention would wait for it too.</param>
     /// <returns>Null if the node has enough space.</returns>
-    public static Finding? Of(ClusterSample sample, NodeId node, string name, IEnumerable<TrashEntryData> trash)
+    public static Finding? Of(ClusterSample sample, NodeId node, string name, IEnumerable<TrashEntryData> trash, Finding? sink)
     {
         var metrics = sample.Metrics[node];
         if (metrics.Disk is not { } disk || !IsFilling(disk)) return null;
@@ -28,7 +29,7 @@ internal static class DiskChecks
         var text = $"{name} has {MessageFormat.Size(disk.FreeBytes)} of {MessageFormat.Size(disk.Bytes)} free"
             + (disk.IsFull ? ", and refuses producers" : "")
             + (trashBytes > 0 ? $"; its trash takes {MessageFormat.Size(trashBytes)}" : "");
-        var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? DeleteRecords(sample, disk, metrics)
+        var (remedy, command) = PurgeTrash(disk, metrics, trash) ?? ReleaseHold(sink) ?? DeleteRecords(sample, disk, metrics)
             ?? FixOrDrain(sample, node, "no topic takes much of it: make room");
         return new(disk.IsFull ? StorageDefinitions.DiskFull : StorageDefinitions.DiskNearlyFull, $"{node}", text, remedy, command);
     }
@@ -40,7 +41,7 @@ internal static class DiskChecks
             ? ($"{fix}; or drain the node to replace the disk", ["cluster", "drain", $"{node}", "--wait"])
             : ($"{fix}; then check again", ["doctor"]);
 
-    private static bool IsFilling(DiskMetrics? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
+    public static bool IsFilling(DiskMetrics? disk) => disk is not null && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10);
 
     private static long BytesOf(TrashEntryData entry) => entry.Sizes.Sum(size => size.Bytes);
 
@@ -59,6 +60,9 @@ internal static class DiskChecks
                 ["topics", "delete", copy])
             : ($"make room; or purge {what}, and can then no longer be restored", ["trash", "purge", entry.EntryId]);
     }
+
+    private static (string Remedy, string[] Command)? ReleaseHold(Finding? sink) =>
+        sink is null ? null : ($"make room; or end the hold of sink {sink.Subject}: {sink.Remedy}", [.. sink.Command]);
 
     /// <summary>Suggests deleting records only if that frees significant space.</summary>
     private static (string Remedy, string[] Command)? DeleteRecords(ClusterSample sample, DiskMetrics disk, NodeMetrics metrics)

@@ -12,7 +12,9 @@ internal static class NodeChecks
     private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
 
     /// <param name="trash">The entries of the nodes whose disks are filling, with their sizes.</param>
-    public static IEnumerable<Finding> Of(ClusterSample sample, ClientSecurity security, ILookup<NodeId, TrashEntryData>? trash = null)
+    /// <param name="sinks">See <see cref="SinkHoldChecks.LargestOn"/>.</param>
+    public static IEnumerable<Finding> Of(
+        ClusterSample sample, ClientSecurity security, ILookup<NodeId, TrashEntryData>? trash = null, Func<NodeId, Finding?>? sinks = null)
     {
         var cluster = sample.State.Cluster;
         if (cluster.Controller == NodeId.None)
@@ -46,10 +48,13 @@ internal static class NodeChecks
                 ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
 
-        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node, trash?[node.Id] ?? []))) yield return finding;
+        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(sample, node, trash?[node.Id] ?? [], sinks?.Invoke(node.Id))))
+        {
+            yield return finding;
+        }
     }
 
-    private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node, IEnumerable<TrashEntryData> trash)
+    private static IEnumerable<Finding> OfNode(ClusterSample sample, NodeDescription node, IEnumerable<TrashEntryData> trash, Finding? sink)
     {
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
@@ -67,7 +72,7 @@ internal static class NodeChecks
         }
 
         if (!sample.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
-        if (DiskChecks.Of(sample, node.Id, name, trash) is { } disk)
+        if (DiskChecks.Of(sample, node.Id, name, trash, sink) is { } disk)
         {
             yield return disk;
         }

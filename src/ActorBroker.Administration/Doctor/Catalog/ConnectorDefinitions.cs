@@ -55,8 +55,20 @@ internal static class ConnectorDefinitions
         """)
     { Alerts = ["ConnectorAlarm"] };
 
+    public static readonly CheckDefinition SinkFillsDisk = new(
+        "sink-fills-disk", Warning, "connectors/sinks.md#failures",
+        """
+        Retention and compaction wait for a sink that is paused, failing or behind. The records that it has not read take half as much
+        as a disk has free, or that disk is nearly full. Nothing is lost, but a full disk refuses producers.
+        """,
+        """
+        Let the sink catch up: `actorbroker connect resume NAME` if it is paused, and otherwise `actorbroker connect status NAME` shows
+        what stops it. If you no longer need its copy, run `actorbroker connect delete NAME`. The space returns with the next retention
+        check, within five minutes.
+        """);
+
     public static readonly CheckDefinition[] All =
     [
-        ConnectorFailing, ConnectorStalled, ConnectorUnassigned, ConnectorAlarm,
+        ConnectorFailing, ConnectorStalled, ConnectorUnassigned, ConnectorAlarm, SinkFillsDisk,
     ];
 }
