@@ -38,7 +38,7 @@ internal sealed class SinkHoldChecks(
             var (connectors, statuses) = (await catalog.ListAsync(ct: ct), await catalog.ReadStatusesAsync(ct));
             foreach (var connector in connectors.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
             {
-                if (connector.Goal != ConnectorGoal.Delete && SinkTopics.Of(connector.Kind, connector.Settings) is { } topics
+                if (connector.Goal != ConnectorGoal.Delete && SinkPatterns.Of(connector.Kind, connector.Settings) is { } topics
                     && SinkHold.Of(connector.Name, connector.Kind, topics, await catalog.ReadStateAsync(connector, ct: ct)) is { } hold)
                 {
                     var status = ConnectorReports.CurrentStatus(connector, statuses, admin.Options.Clock);

@@ -59,7 +59,7 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
             return topics.Any(topic => topic.Name == name && TableNames.ConnectorOf(name, topic.Id) == connector.Name) ? [name!] : [];
         }
 
-        return SinkTopics.Of(connector.Kind, connector.Settings) is { } selected
+        return SinkPatterns.Of(connector.Kind, connector.Settings) is { } selected
             ? [.. topics.Select(topic => topic.Name).Where(selected.Includes)]
             : [];
     }

@@ -4,7 +4,7 @@ namespace ActorBroker.Messages.Connectors;
 
 /// <summary>The records that one sink has yet to read, and for which retention and compaction wait. It follows from the sink's description
 /// and offsets alone, so it needs no worker.</summary>
-internal sealed class SinkHold(string name, SinkTopics topics, StateView state)
+internal sealed class SinkHold(string name, SinkPatterns topics, StateView state)
 {
     /// <summary>Other kinds are known to be sinks once they have run: see <see cref="SinkState.Tasks"/>.</summary>
     public static bool IsBuiltInSink(string kind) =>
@@ -12,7 +12,7 @@ internal sealed class SinkHold(string name, SinkTopics topics, StateView state)
 
     /// <param name="state">Null if it cannot be read.</param>
     /// <returns>Null if the connector is no sink.</returns>
-    public static SinkHold? Of(string name, string kind, SinkTopics topics, StateView? state) =>
+    public static SinkHold? Of(string name, string kind, SinkPatterns topics, StateView? state) =>
         IsBuiltInSink(kind) || state?.Has(SinkState.Tasks) != false ? new(name, topics, state ?? StoredState.Empty) : null;
 
     /// <summary>Whether a worker has found a topic of this name for the sink.</summary>

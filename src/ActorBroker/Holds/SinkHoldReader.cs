@@ -107,7 +107,7 @@ internal sealed class SinkHoldReader(HoldContext node, IActorRef requester)
     /// <summary>A connector that has the setting <c>topics</c>.</summary>
     /// <param name="Group">The descriptions topic of its worker group.</param>
     /// <param name="Offsets">Null if it has not run since it was created or reset.</param>
-    private sealed record Candidate(TopicImage Group, StoredSink Sink, SinkTopics Topics, TopicImage? Offsets)
+    private sealed record Candidate(TopicImage Group, StoredSink Sink, SinkPatterns Topics, TopicImage? Offsets)
     {
         public (Guid Group, string Sink) Key => (Group.Id, Sink.Name);
     }

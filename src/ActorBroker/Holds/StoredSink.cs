@@ -10,7 +10,7 @@ internal sealed record StoredSink(
 {
     /// <summary>Null if the connector reads no topics, or is being deleted, which takes a worker and may never happen.</summary>
     [JsonIgnore]
-    public SinkTopics? Topics => Goal.Equals("Delete", StringComparison.OrdinalIgnoreCase) ? null : SinkTopics.Of(Kind, Settings);
+    public SinkPatterns? Topics => Goal.Equals("Delete", StringComparison.OrdinalIgnoreCase) ? null : SinkPatterns.Of(Kind, Settings);
 
     /// <returns>Null for a record that workers skip too.</returns>
     public static StoredSink? Parse(string key, string json) =>

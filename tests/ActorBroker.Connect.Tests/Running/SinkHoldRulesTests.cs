@@ -13,7 +13,7 @@ public sealed class SinkHoldRulesTests
     {
         var settings = ConnectHarness.Settings($"topics={patterns}");
         var common = new CommonSettings(new ConnectorSettings(settings, new()), "copy", isSink: true);
-        var hold = SinkHold.Of("copy", "sql", SinkTopics.Of("sql", settings)!, StoredState.Empty)!;
+        var hold = SinkHold.Of("copy", "sql", SinkPatterns.Of("sql", settings)!, StoredState.Empty)!;
         string[] topics =
         [
             "orders", "shop.a", "Shop.a", "shop.retry", "g.retry", "g.dead-letters", "g.dead-letters.replayed", "copy-dead-letters",
@@ -26,7 +26,7 @@ public sealed class SinkHoldRulesTests
     [Fact]
     public void A_sink_whose_topics_are_a_secret_holds_those_that_it_has_found()
     {
-        var topics = SinkTopics.Of("custom", ConnectHarness.Settings("topics={env:CONNECT_TOPICS}"))!;
+        var topics = SinkPatterns.Of("custom", ConnectHarness.Settings("topics={env:CONNECT_TOPICS}"))!;
         var state = StoredState.Empty.With(SinkState.Tasks, 1).With(SinkState.TopicIds["orders"], $"{Guid.AllBitsSet}");
 
         var hold = SinkHold.Of("copy", "custom", topics, state)!;

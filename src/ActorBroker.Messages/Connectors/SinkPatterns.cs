@@ -5,13 +5,13 @@ namespace ActorBroker.Messages.Connectors;
 
 /// <summary>The topics that a sink's setting <c>topics</c> selects.</summary>
 /// <param name="patterns">Names, in which <c>*</c> is a wildcard.</param>
-internal sealed class SinkTopics(IReadOnlyList<string> patterns)
+internal sealed class SinkPatterns(IReadOnlyList<string> patterns)
 {
     /// <summary>Whether a pattern names a secret, which only a worker can resolve.</summary>
     public bool HasSecret { get; } = patterns.Any(pattern => pattern.Contains('{', StringComparison.Ordinal));
 
     /// <returns>Null without the setting, and for a link or mirror, whose topics are those of another cluster.</returns>
-    public static SinkTopics? Of(string kind, IReadOnlyDictionary<string, string> settings) =>
+    public static SinkPatterns? Of(string kind, IReadOnlyDictionary<string, string> settings) =>
         kind is not ("link" or "mirror") && settings.GetValueOrDefault("topics") is { } text
             ? new(text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             : null;
