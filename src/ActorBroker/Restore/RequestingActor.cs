@@ -64,7 +64,7 @@ internal abstract class RequestingActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Command: send a request. <paramref name="Reply"/> gets null after a timeout.</summary>
-    private sealed record Send(IActorRef Target, Func<RequestId, object> Request, TaskCompletionSource<IReply?> Reply)
+    internal sealed record Send(IActorRef Target, Func<RequestId, object> Request, TaskCompletionSource<IReply?> Reply)
         : IDeadLetterSuppression;
 
     private sealed record RequestTimedOut(RequestId Id);

@@ -117,6 +117,6 @@ public sealed class SnapshotTests
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
 
-        protected override void TellInternal(object message, IActorRef sender) => ((BucketActor.Send)message).Reply.SetResult(Reply());
+        protected override void TellInternal(object message, IActorRef sender) => ((RequestingActor.Send)message).Reply.SetResult(Reply());
     }
 }
