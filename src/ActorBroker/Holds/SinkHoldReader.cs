@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Connectors;
@@ -57,7 +58,8 @@ internal sealed class SinkHoldReader(HoldContext node, IActorRef requester)
     {
         var json = reading.Of(ConnectorTopics.StatusesOf(reading.Image, each.Group))?.GetValueOrDefault(each.Sink.Name);
         var status = json is null || reading.Problem is not null ? null : HoldJson.Parse<StoredStatus>(json);
-        return OfferedTopics.After(_offered.GetValueOrDefault(each.Key), each.Sink, status, reading.Image, node.Storage.Clock.GetUtcNow());
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(RetentionTime.Of(node.Storage.Clock).NowMs);
+        return OfferedTopics.After(_offered.GetValueOrDefault(each.Key), each.Sink, status, reading.Image, now);
     }
 
     private KnownSink? SinkOf(Reading reading, Candidate each)
