@@ -57,7 +57,7 @@ internal static class Infinities
 
         string Follow(string[] steps)
         {
-            if (steps.Length <= rowDepth) return "";
+            if (steps.Length <= rowDepth || steps[rowDepth..].Select(JsonNulls.NameOf).Any(rules.Masked.Contains)) return "";
             var (name, next) = (JsonNulls.NameOf(steps[rowDepth]), rowDepth + 1);
             while (rules.Flattens && next < steps.Length && !steps[next].All(char.IsAsciiDigit) && !rules.Masked.Contains(name))
             {

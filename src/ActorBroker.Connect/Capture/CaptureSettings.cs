@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Capture;
 
@@ -36,9 +37,9 @@ internal class CaptureSettings
             throw new ConnectorException($"the setting mask names {needed}, which the outbox needs");
         }
 
-        Masked = settings.List("mask");
+        Masked = FieldList.Masked(settings);
         CheckedColumns = settings.List("checked-columns");
-        TextColumns = [.. settings.List("text-columns"), .. Masked];
+        TextColumns = settings.List("text-columns");
     }
 
     /// <summary>Names and patterns.</summary>
@@ -89,9 +90,9 @@ internal class CaptureSettings
     /// <summary>Whether a delete event is followed by a tombstone.</summary>
     public bool WritesTombstones { get; }
 
-    public IReadOnlyList<string> Masked { get; }
+    public FieldList Masked { get; }
 
-    /// <summary>Columns that are not parsed. Masked ones are among them, so that their values cannot cause dead letters.</summary>
+    /// <summary>Columns that are not parsed.</summary>
     public IReadOnlyList<string> TextColumns { get; }
 
     /// <summary>Only <c>*</c> is special. The leading \0 is there because MatchesSimpleExpression ignores escapes in an expression that
@@ -99,6 +100,7 @@ internal class CaptureSettings
     public static bool MatchesWildcards(string pattern, string name, bool ignoresCase) => FileSystemName.MatchesSimpleExpression(
         $"\0{string.Concat(pattern.Select(letter => letter == '*' ? "*" : $"\\{letter}"))}", $"\0{name}", ignoresCase);
 
+    /// <summary>A masked column is text too, so that its values cannot cause dead letters.</summary>
     public bool IsText(SourceTable table, string column) =>
-        TextColumns.Any(name => $".{table}.{column}".EndsWith($".{name}", StringComparison.Ordinal));
+        Masked.Contains(column) || TextColumns.Any(name => $".{table}.{column}".EndsWith($".{name}", StringComparison.Ordinal));
 }

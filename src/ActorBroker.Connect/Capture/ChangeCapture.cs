@@ -21,7 +21,7 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
 
     public HiddenColumns HiddenColumns => field ??= new(new(Context.Settings), Settings, Progress, KnownTables, Masks);
 
-    public MaskEntries Masks => field ??= new(new(Context.Settings), Settings, Progress, IgnoresColumnCase);
+    public MaskEntries Masks => field ??= new(new(Context.Settings));
 
     public FilterColumns FilterColumns => field ??= new(Context.Settings, Progress);
 
@@ -34,8 +34,6 @@ internal record ChangeCapture(ConnectorContext Context, CaptureSettings Settings
     public SnapshotWaits Waits => field ??= new(Progress, Clock);
 
     public TimeProvider Clock => Context.Clock;
-
-    protected virtual bool IgnoresColumnCase => false;
 
     protected virtual bool HasTableIds => true;
 

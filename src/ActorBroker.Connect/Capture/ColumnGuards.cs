@@ -1,32 +1,24 @@
 using ActorBroker.Connect.Running;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Connect.Capture;
 
-/// <summary>Keeps a database source from publishing what <c>mask</c>, <c>pick</c> and <c>filter</c> are meant to hide. It decides what
-/// follows from a name in these settings that matches nothing: an alarm, while the rows continue.</summary>
+/// <summary>Keeps a database source from publishing what <c>mask</c>, <c>pick</c> and <c>filter</c> are meant to hide.</summary>
 internal sealed class ColumnGuards(ChangeCapture capture)
 {
-    private static readonly StateEntry<string?> MaskAlarm = new("unmatched masks", StateFormat.Text),
-        FilterAlarm = new("unmatched filter", StateFormat.Text);
-
-    public static IEnumerable<string?> AlarmsIn(StateView state) =>
-        [state[MaskAlarm], MaskUsage.AlarmOf([.. MaskUsage.MissedIn(state)], "no published record has had as a field"), state[FilterAlarm]];
-
-    /// <summary>Applies changed settings, and raises or ends the alarms about the names that no table has.</summary>
+    /// <summary>Applies changed settings. The catalog answers the <see cref="NameCheck"/> before the first row, unless only the rows can
+    /// show some of their fields.</summary>
     /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
+    /// <exception cref="ConnectorException">No row of these tables can match a name.</exception>
     public void Begin(IReadOnlyList<SourceTable> tables)
     {
-        MatchMasks(tables);
+        if (Match(tables).Problem is { } problem && tables is not [] && tables.All(ShowsAllFields)) throw new ConnectorException(problem);
         capture.FilterColumns.Begin(tables);
-        capture.Progress[FilterAlarm] = capture.FilterColumns.UnmatchedIn(tables) is not [_, ..] unmatched ? null
-            : $"the setting filter names {string.Join(", ", unmatched)}, which no captured table has as a column, so that drops no row: "
-                + "correct or remove it, and run `connect snapshot` for each table that has published unwanted rows";
         capture.HiddenColumns.Begin(tables, capture.History.Of);
     }
 
     /// <summary>The part of <see cref="Begin"/> for a source whose columns only its documents show.</summary>
-    public void MatchMasks(IReadOnlyList<SourceTable> tables) =>
-        capture.Progress[MaskAlarm] = MaskUsage.AlarmOf(capture.Masks.Match(tables), "no captured table has as a column");
+    public void MatchMasks(IReadOnlyList<SourceTable> tables) => Match(tables);
 
     /// <returns>Null unless rows with these columns would reveal a hidden column, or rows that the filter has dropped.</returns>
     public string? ProblemWith(SourceTable table) => capture.HiddenColumns.ProblemWith(table) ?? capture.FilterColumns.ProblemWith(table);
@@ -37,5 +29,24 @@ internal sealed class ColumnGuards(ChangeCapture capture)
     {
         capture.FilterColumns.Check(table);
         capture.HiddenColumns.Check(table);
+    }
+
+    /// <summary>A table without columns could not be read.</summary>
+    private static bool ShowsAllFields(SourceTable table) =>
+        !table.IsOutbox && table.Columns is not [] && !table.Columns.Any(column => HasMembers(column.Type.Data));
+
+    private static bool HasMembers(DataType type) => type.Item is { } item ? HasMembers(item) : type.Kind is DataKind.Json or DataKind.Row;
+
+    private NameCheck Match(IReadOnlyList<SourceTable> tables)
+    {
+        var names = new Transforms(capture.Context.Settings).Names;
+        names.Recall(capture.Progress);
+        foreach (var table in tables)
+        {
+            names.Observe(table.Columns.Select(column => RowField.Column(column.Field)), isHeader: table.IsOutbox);
+        }
+
+        names.StoreIn(capture.Progress);
+        return names;
     }
 }

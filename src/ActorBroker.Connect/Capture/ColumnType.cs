@@ -14,6 +14,9 @@ internal sealed record ColumnType(DataType Data, Func<string, object> Parse)
     /// <summary>Whether the type is or contains a composite type, which can be altered without a sign in the replication stream.</summary>
     public bool HasComposite { get; init; }
 
+    /// <summary>An attribute that the setting <c>mask</c> names, if plain JSON has the composite value as one text.</summary>
+    public string? MaskedAttribute { get; init; }
+
     /// <summary>For a type with a notation of its own, gives the SQL with which the server converts an expression to plain text or JSON.
     /// Only comparisons use it.</summary>
     public Func<string, string>? Conversion { get; init; }

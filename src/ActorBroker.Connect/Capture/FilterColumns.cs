@@ -5,7 +5,7 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Capture;
 
 /// <summary>Watches the columns that the setting <c>filter</c> reads. A condition accepts every row of a table that lacks its column, so a
-/// rename or a misspelled name would publish all of them.</summary>
+/// rename would publish all of them.</summary>
 internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress progress)
 {
     private static readonly StateFamily<Published?> Filtered = new("filtered ", StateJson.Of<Published>());
@@ -21,14 +21,6 @@ internal sealed class FilterColumns(ConnectorSettings settings, SourceProgress p
         {
             Store(table, [.. ReadIn(table).Intersect(progress[table].ColumnNames())]);
         }
-    }
-
-    /// <summary>The fields that no table has as a column.</summary>
-    public List<string> UnmatchedIn(IReadOnlyList<SourceTable> tables)
-    {
-        // The fields of an outbox are those of its payloads, and a table without columns could not be read.
-        if (tables is [] || tables.Any(table => table.IsOutbox || table.Columns is [])) return [];
-        return [.. _fields.Where(path => !tables.Any(table => table.Columns.Any(column => RecordFields.IsIn(path, column.Field))))];
     }
 
     /// <summary>Call it before rows with these columns are published.</summary>

@@ -155,7 +155,7 @@ internal sealed class HiddenColumns(
     private bool IsMasked(string name) => rules.Masked.Contains(name);
 
     private IEnumerable<string> MaskedMembersOf(string column) =>
-        rules.Masked.Where(name => rules.CanBeMember(name, column)).Select(name => name[column.Length..]);
+        rules.Masked.Where(name => rules.CanBeMember(name, column)).Select(name => name[column.Length..].ToUpperInvariant());
 
     private KnownColumn[] ColumnsOf(SourceTable table, bool isInPlace) =>
         Array.ConvertAll(table.Columns, now => new KnownColumn(now.Name, now.Number, now.Name, rules.IsExcluded(table, now), isInPlace));

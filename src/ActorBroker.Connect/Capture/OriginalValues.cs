@@ -48,7 +48,7 @@ internal sealed class OriginalValues(ChangeCapture capture, SourceTable table)
         if (_rules.Masked.Contains(name)) return;
         if (_rules.Flattens && value.ValueKind == JsonValueKind.Object)
         {
-            foreach (var member in value.EnumerateObject())
+            foreach (var member in value.EnumerateObject().Where(member => !_rules.Masked.Contains(member.Name)))
             {
                 var declared = type?.Kind == DataKind.Row ? type.Fields.FirstOrDefault(field => field.Name == member.Name)?.Type : null;
                 Add(fields, $"{name}_{member.Name}", member.Value, declared, isMember: true);
@@ -56,7 +56,9 @@ internal sealed class OriginalValues(ChangeCapture capture, SourceTable table)
         }
         else if (_rules.IsPicked(name) && !(isMember && table.IndexOf(name) >= 0))
         {
-            fields[_rules.Renamed(name)] = value;
+            var hasMembers = _rules.Masked.Count > 0 && value.ValueKind is JsonValueKind.Object or JsonValueKind.Array;
+            var masked = hasMembers ? _rules.Masked.MaskInText(value.GetRawText()) : null;
+            fields[_rules.Renamed(name)] = masked is null ? value : CanonicalText.Parse(Encoding.UTF8.GetBytes(masked)) ?? value;
             if (isMember && type is not null) MemberTypes[_rules.Renamed(name)] = type;
         }
     }

@@ -16,13 +16,8 @@ internal sealed class SourceAlarms(string connector, ChangeRecords records, Sour
     /// <summary>Whether a name is that of the staging table of a swap, or of what the swap has displaced.</summary>
     private static readonly StateFamily<bool> Scratch = new("scratch ", StateFormat.Flag);
 
-    /// <summary>The alarms about uncaptured tables and about settings that name no column, or null. The framework reports the
-    /// losses.</summary>
-    public static string? Read(StateView state)
-    {
-        string?[] alarms = [state[Skipped], .. ColumnGuards.AlarmsIn(state)];
-        return string.Join("; ", alarms.OfType<string>()) is [_, ..] text ? text : null;
-    }
+    /// <summary>The alarm about uncaptured tables, or null. The framework reports the losses.</summary>
+    public static string? Read(StateView state) => state[Skipped];
 
     /// <summary>The alarms about tables that the settings select, but the connector does not capture.</summary>
     public static IEnumerable<string> OfUncaptured(StateView state) =>

@@ -205,11 +205,12 @@ internal sealed class CapturedCollections(ChangeCapture capture, MongoSettings s
         return _known.Remove(escaped);
     }
 
-    /// <summary>The dead letter has only the document's key, because of masks.</summary>
+    /// <summary>The dead letter has only the document's key. Its origin has that too, because a mask leaves nothing else.</summary>
     private void Reject(SourceTable table, BsonValue id, string reason, string alarm)
     {
         var topic = capture.Records.TopicOf(table);
-        _progress.Batch.Reject(Encoding.UTF8.GetBytes(BsonText.Canonical(id)), topic, reason);
+        var key = BsonText.Canonical(id);
+        _progress.Batch.Reject(Encoding.UTF8.GetBytes(key), $"{topic}, _id {key}", reason);
         _progress.Batch.Changes[SourceRun.RejectionAlarmOf(topic)] = alarm;
     }
 

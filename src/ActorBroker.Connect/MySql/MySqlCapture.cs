@@ -102,8 +102,6 @@ internal sealed record MySqlCapture : ChangeCapture
     /// <summary>The same tables, with their columns.</summary>
     public IEnumerable<SourceTable> Copied => _definitions.Values.Select(each => each.ToSource(Settings));
 
-    protected override bool IgnoresColumnCase => true;
-
     protected override bool HasTableIds => false;
 
     protected override bool HasPartitions => true;

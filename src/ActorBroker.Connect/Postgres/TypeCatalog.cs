@@ -8,6 +8,11 @@ namespace ActorBroker.Connect.Postgres;
 internal sealed class TypeCatalog(Database database, SourceSettings settings)
 {
     private const int MoneyDigits = 19;
+    private const string Attributes = """
+        SELECT attname, attnum, atttypid, atttypmod, attndims, attisdropped FROM pg_attribute
+        WHERE attrelid = $1 AND attnum > 0 ORDER BY attnum
+        """;
+
     private readonly Dictionary<(uint Id, int Modifier, int Dimensions), ColumnType> _types = [];
 
     public async Task<SourceTable> ResolveAsync(SourceTable table, CancellationToken ct)
@@ -45,7 +50,8 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
         }
 
         if (kind == "d") return await FindAsync(IdOf(inner), NumberOf(baseModifier), NumberOf(baseDimensions), ct);
-        return !settings.IsTyped ? ColumnType.Text : kind switch
+        if (!settings.IsTyped) return settings.Masked is [] ? ColumnType.Text : await TextOfAsync(kind, IdOf(inner), ct);
+        return kind switch
         {
             "c" => await CompositeAsync(name, IdOf(inner), ct),
             "array_out" => ArrayOf(await FindAsync(IdOf(inner), modifier, 0, ct), Math.Max(1, dimensions), delimiter),
@@ -53,6 +59,19 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
             "hstore_out" => ColumnType.Of(DataKind.Json, CompoundText.Hstore) with { Conversion = ConversionSql.Hstore },
             _ => ColumnType.Text,
         };
+    }
+
+    /// <summary>A text, which knows its <see cref="ColumnType.MaskedAttribute"/>.</summary>
+    private async Task<ColumnType> TextOfAsync(string? kind, uint inner, CancellationToken ct)
+    {
+        var masked = kind == "array_out" ? (await FindAsync(inner, -1, 0, ct)).MaskedAttribute : null;
+        foreach (var row in kind == "c" ? await database.QueryAsync(Attributes, ct, $"{inner}") : [])
+        {
+            if (row[5] != "f") continue;
+            masked ??= settings.Masked.Contains(row[0]!) ? row[0] : (await FindAsync(IdOf(row[2]), -1, 0, ct)).MaskedAttribute;
+        }
+
+        return ColumnType.Text with { MaskedAttribute = masked };
     }
 
     private static ColumnType MoneyOf(int scale) =>
@@ -68,10 +87,7 @@ internal sealed class TypeCatalog(Database database, SourceSettings settings)
 
     private async Task<ColumnType> CompositeAsync(string name, uint relation, CancellationToken ct)
     {
-        var rows = await database.QueryAsync("""
-            SELECT attname, attnum, atttypid, atttypmod, attndims, attisdropped FROM pg_attribute
-            WHERE attrelid = $1 AND attnum > 0 ORDER BY attnum
-            """, ct, $"{relation}");
+        var rows = await database.QueryAsync(Attributes, ct, $"{relation}");
         List<(DataField Field, ColumnType Type)> parts = [];
         foreach (var row in rows.Where(row => row[5] == "f"))
         {

@@ -32,8 +32,6 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private readonly SourceResources _resources = new(workerContext.Client, workerContext.Catalog, description);
     private readonly LossCopies _copies = new(workerContext.Client, workerContext.Catalog, description);
 
-    private MaskWatch Masks => field ??= new(_resources);
-
     /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
     public async Task RunAsync(Action<Progressed> onProgress, CancellationToken ct)
     {
@@ -58,9 +56,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         {
             await using var transactions = new ConnectorTransactions(workerContext, description, common, onProgress, task);
             await transactions.TakeOverAsync(connector.Migrate, ct);
-
-            // A source that copies tables compares the mask with their columns.
-            if (connector is not SourceConnector { StoresLosses: true }) Masks.Follow(common.Transforms.Rules);
+            common.Transforms.Names.Resources = _resources;
             await (connector is SourceConnector source ? RunSourceAsync(source, common, transactions, ct)
                 : connector is SelfRunningConnector selfRunning ? selfRunning.RunAsync(transactions, ct)
                 : new SinkRun(workerContext, (SinkConnector)connector, common, transactions, _copies).RunAsync(ct));
@@ -94,8 +90,6 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                 {
                     measured = measured with { Lag = lag with { Waiting = null } };
                 }
-
-                measured = measured.WithAlarm(await Masks.AlarmAsync(limit.Token), "records");
             });
         }
         catch (ConnectorException failure)

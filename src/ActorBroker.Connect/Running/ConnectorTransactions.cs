@@ -175,7 +175,10 @@ internal sealed class ConnectorTransactions(
 
     private async Task<ProducerRecord<byte[], byte[]>> DeadLetterAsync(Rejection rejection, CancellationToken ct)
     {
-        var (key, value, originalHeaders, origin, reason) = rejection;
+        // This header marks the change of a database, which must not be replayed.
+        var marks = rejection.Headers.Where(header => header.Key == ChangeColumns.Header).Select(header => header with { Value = [] });
+        var (key, value, originalHeaders, origin, reason) =
+            common.Transforms.Rules.Hides ? HiddenRejections.WithoutContent(rejection, marks) : rejection;
         var topic = common.DeadLetterTopic ?? throw new ConnectorException($"{origin}: {reason}");
         (origin, reason) = (common.WithoutSecrets(origin), common.WithoutSecrets(reason));
         reason = reason[..Math.Min(reason.Length, ExcerptMax)];
@@ -186,8 +189,6 @@ internal sealed class ConnectorTransactions(
             return new(topic, key, value) { Headers = headers };
         }
 
-        // This header marks the change of a database, which must not be replayed.
-        var marks = originalHeaders.Where(header => header.Key == ChangeColumns.Header).Select(header => header with { Value = [] });
         headers = DeadLetter.HeadersFor([.. marks], $"{reason} (this is only its beginning)", origin, now);
         return new(topic, Excerpt(key), Excerpt(value)) { Headers = headers };
 

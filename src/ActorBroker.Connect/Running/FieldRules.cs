@@ -4,43 +4,39 @@ namespace ActorBroker.Connect.Running;
 internal sealed class FieldRules(ConnectorSettings settings)
 {
     public const string MaskText = "***";
-    private readonly bool[] _matched = new bool[settings.List("mask").Count];
 
     public bool Flattens { get; } = settings.Flag("flatten");
 
-    public IReadOnlyList<string> Picked { get; } = settings.List("pick");
+    public FieldList Picked { get; } = FieldList.Picked(settings);
 
-    public IReadOnlyList<string> Masked { get; } = settings.List("mask");
+    /// <summary>They hide a field at any depth, and one that flattening gives such a name.</summary>
+    public FieldList Masked { get; } = FieldList.Masked(settings);
 
     public IReadOnlyDictionary<string, string> Renames { get; } = settings.Section("rename");
 
-    public bool IsEmpty => !Flattens && Picked.Count + Masked.Count + Renames.Count == 0;
+    public bool Hides => Picked.Count + Masked.Count > 0;
 
-    /// <summary>Whether the rules were applied to a whole row, so that <see cref="HasMatched"/> means something.</summary>
-    public bool HasSeenRow { get; set; }
+    public bool IsEmpty => !Flattens && !Hides && Renames.Count == 0;
 
     public bool IsPicked(string name) => Picked.Count == 0 || Picked.Contains(name);
 
     /// <summary>Whether flattening can give a member of the field this name.</summary>
-    public bool CanBeMember(string name, string field) => Flattens && name.StartsWith($"{field}_", StringComparison.Ordinal);
+    public bool CanBeMember(string name, string field) => Flattens && name.StartsWith($"{field}_", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Tests whether a field that a record has is masked, and remembers that for <see cref="HasMatched"/>.</summary>
-    public bool Match(string name) => IndexOfMask(name) is >= 0 and var at && (_matched[at] = true);
-
-    public bool HasMatched(string entry) => _matched[IndexOfMask(entry)];
+    /// <summary>Whether the field with this dotted path is masked, or is part of one that is.</summary>
+    public bool MasksPath(string path)
+    {
+        var steps = path.Split('.');
+        return Masked.Contains(path) || steps.Any(Masked.Contains)
+            || (Flattens && Enumerable.Range(1, steps.Length).Any(count => Masked.Contains(string.Join('_', steps[..count]))));
+    }
 
     public string Renamed(string name) => Renames.GetValueOrDefault(name, name);
 
-    public void RefuseMaskedKey(Func<string, bool> isInKey)
+    /// <param name="masked">A masked field of a key; null if it has none.</param>
+    public void RefuseMaskedKey(string? masked)
     {
-        if (Masked.FirstOrDefault(isInKey) is not { } name) return;
-        throw settings.Wrong("mask", $"names {name}, which is in the records' keys: masked, all would be the same");
-    }
-
-    private int IndexOfMask(string name)
-    {
-        var at = Masked.Count - 1;
-        while (at >= 0 && Masked[at] != name) at--;
-        return at;
+        if (masked is null) return;
+        throw settings.Wrong("mask", $"names {masked}, which is in the records' keys: masked, all would be the same");
     }
 }

@@ -9,7 +9,7 @@ internal sealed class JsonProjection(FieldRules rules)
     public string? ApplyToKey(ref byte[]? key)
     {
         if (key is not [(byte)'{', ..] || JsonText.ObjectOf(key, out _) is not { } fields) return null;
-        rules.RefuseMaskedKey(fields.ContainsKey);
+        if (rules.Masked.Count > 0) rules.RefuseMaskedKey(rules.Masked.FindIn(fields));
         if (!rules.Renames.Keys.Any(fields.ContainsKey)) return null;
         if (Refill(fields, [.. fields]) is { } clash) return clash;
         key = JsonText.BytesOf(fields);
@@ -22,11 +22,7 @@ internal sealed class JsonProjection(FieldRules rules)
         var unchanged = RowChange.TakeUnchanged(row).Where(rules.IsPicked).Select(name => (JsonNode)rules.Renamed(name)).ToArray();
 
         // Mask before flattening as well as after it, or the fields of a masked object would appear under their own names.
-        foreach (var name in rules.Masked)
-        {
-            if (row.TryGetPropertyValue(name, out var value) && rules.Match(name) && value is not null) row[name] = FieldRules.MaskText;
-        }
-
+        if (rules.Masked.Count > 0) rules.Masked.MaskIn(row);
         var clash = Refill(row, [.. (rules.Flattens ? Mask(Flat(row, "")) : row).Where(field => rules.IsPicked(field.Key))]);
         if (unchanged.Length > 0) row[RowChange.UnchangedField] = new JsonArray(unchanged);
         return clash;
@@ -38,7 +34,7 @@ internal sealed class JsonProjection(FieldRules rules)
             : [new(prefix + field.Key, JsonNulls.Copy(field.Value, keepsMarks: true))]);
 
     private IEnumerable<KeyValuePair<string, JsonNode?>> Mask(IEnumerable<KeyValuePair<string, JsonNode?>> fields) =>
-        fields.Select(field => rules.Match(field.Key) && field.Value is not null ? new(field.Key, FieldRules.MaskText) : field);
+        fields.Select(field => rules.Masked.Contains(field.Key) && field.Value is not null ? new(field.Key, FieldRules.MaskText) : field);
 
     private string? Refill(JsonObject row, KeyValuePair<string, JsonNode?>[] fields)
     {

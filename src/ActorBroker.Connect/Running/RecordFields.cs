@@ -50,8 +50,16 @@ internal sealed class RecordFields
     /// <summary>Whether the record can replace or delete an earlier version of its row.</summary>
     public bool FollowsRow => _envelope is null ? HasKey : _operation == "u" || (HasKey && _operation is "r" or "d");
 
+    /// <summary>Whether the record has more than a key, which is all that a tombstone and many deletes have.</summary>
+    public bool HasValues => IsRemoval ? RowField.AllIn(_row).Count() > RowField.AllIn(_key).Count() : _row is not null;
+
     /// <summary>Whether a field of a filter or a route is a column, or one of its members.</summary>
     public static bool IsIn(string path, string column) => $"{path}.".StartsWith($"{column}.", StringComparison.Ordinal);
+
+    /// <summary>The fields of the old and the new row and of the key, also those that an update omits as unchanged.</summary>
+    public IEnumerable<RowField> All() =>
+        new[] { _row, TryMember(_envelope, "before", out var before) ? before : null, _key }.SelectMany(RowField.AllIn)
+            .Concat((UnchangedNames() ?? []).Select(name => RowField.Column($"{name}")));
 
     /// <summary>Only what is the same in every version of the row: its key and topic. The operation is this record's.</summary>
     public RecordFields KeyOnly() => new(this, null);
@@ -69,9 +77,7 @@ internal sealed class RecordFields
     public string? ValueOf(string name) => TryGet(name, out var text) ? text : null;
 
     /// <summary>Whether the record omits the field's value because it has not changed.</summary>
-    public bool IsUnchanged(string path) => HasPlaceholder(path) || (TryMember(_row, RowChange.UnchangedField, out var list)
-        && (list is TypedValue { Value: object?[] typed } ? typed : (IEnumerable<object?>?)(list as JsonArray)) is { } names
-        && names.Any(name => IsIn(path, $"{name}")));
+    public bool IsUnchanged(string path) => HasPlaceholder(path) || (UnchangedNames() is { } names && Covers(names, path));
 
     /// <param name="name">A field, a path with dots, <c>_op</c> or <c>_topic</c>.</param>
     /// <returns>False if the field's value is unknown, because the record does not carry it.</returns>
@@ -86,6 +92,8 @@ internal sealed class RecordFields
         // The old row of a delete may have nulls in place of the columns that the database did not send.
         return text is not null || ((!IsRemoval || _isWholeRemoval) && (isFound || !_hasColumns) && !IsUnchanged(name));
     }
+
+    private static bool Covers(IEnumerable<object?> columns, string path) => columns.Any(name => IsIn(path, $"{name}"));
 
     private static string? TextOf(object? value) => value switch
     {
@@ -118,6 +126,9 @@ internal sealed class RecordFields
                 return false;
         }
     }
+
+    private IEnumerable<object?>? UnchangedNames() => !TryMember(_row, RowChange.UnchangedField, out var list) ? null
+        : list is TypedValue { Value: object?[] typed } ? typed : (IEnumerable<object?>?)(list as JsonArray);
 
     private bool HasPlaceholder(string path) =>
         (TryMember(_row, path, out var value) || TryMember(_row, path.Split('.', 2)[0], out value)) && (value is TypedValue typed

@@ -15,7 +15,7 @@ internal sealed partial class RecordFilter
     private readonly ConnectorSettings _settings;
     private readonly Queue<string> _tokens;
     private readonly Condition _condition;
-    private readonly HashSet<string> _fields = [];
+    private readonly HashSet<string> _fields = [], _optional = [];
     private bool _hasAlternatives;
 
     public RecordFilter(ConnectorSettings settings, string text)
@@ -26,6 +26,9 @@ internal sealed partial class RecordFilter
     }
 
     public IReadOnlyCollection<string> Fields => _fields;
+
+    /// <summary>Those that are written as <c>state?</c> anywhere, and so may be absent: see <see cref="NameCheck"/>.</summary>
+    public IReadOnlyCollection<string> OptionalFields => _optional;
 
     public bool Accepts(RecordFields fields) => _condition(fields) != false;
 
@@ -73,8 +76,7 @@ internal sealed partial class RecordFilter
         }
 
         if (Take("(")) return ExpectClosing(")", ParseOr(depth + 1));
-        var field = ParseWord("a field").Text;
-        _fields.Add(field);
+        var field = ParseField();
         if (Take("is"))
         {
             return ExpectClosing(
@@ -96,6 +98,15 @@ internal sealed partial class RecordFilter
         _tokens.Dequeue();
         var compare = ParseValue();
         return FieldCondition(field, text => holds(compare(text)));
+    }
+
+    private string ParseField()
+    {
+        var (text, isQuoted) = ParseWord("a field");
+        var field = isQuoted ? text : text.TrimEnd(FieldList.OptionalMark);
+        if (field != text || Take($"{FieldList.OptionalMark}")) _optional.Add(field);
+        _fields.Add(field);
+        return field;
     }
 
     private Condition ParseList(string field)

@@ -17,8 +17,18 @@ internal sealed record RowProjection(DataType Type, Func<object?, object?> Conve
 
     public static RowProjection OfKey(DataType type, FieldRules rules)
     {
-        rules.RefuseMaskedKey(name => type.IndexOf(name) >= 0);
-        return new(Renamed(type, type.Fields, rules), value => value);
+        RefuseMasked(null);
+        var renamed = Renamed(type, type.Fields, rules);
+
+        // Only its value shows the members of a key that has a JSON field.
+        return new(renamed, rules.Masked.Within(type) is null ? value => value : RefuseMasked);
+
+        object? RefuseMasked(object? key)
+        {
+            var names = RowField.AllIn(new TypedValue(type, key)).Select(each => each.Name);
+            rules.RefuseMaskedKey(names.FirstOrDefault(rules.Masked.Contains));
+            return key;
+        }
     }
 
     public static RowProjection OfEnvelope(DataType type, FieldRules rules)
@@ -33,7 +43,7 @@ internal sealed record RowProjection(DataType Type, Func<object?, object?> Conve
 
     public static RowProjection OfRow(DataType type, FieldRules rules)
     {
-        var all = type.Fields.SelectMany((field, at) => Expand(new(field, field.Name, row => Item(row, at)), rules)).ToList();
+        var all = type.Fields.SelectMany((field, at) => Expand(new(field, field.Name, row => Item(row, at)), field.Name, rules)).ToList();
         if (rules.Flattens) RefuseNamesInsideJson(all, rules);
         var outputs = all.Where(output => output.ListsUnchanged || rules.IsPicked(output.Field.Name)).ToArray();
         var names = outputs.ToLookup(output => (object?)output.Origin, output => (object?)rules.Renamed(output.Field.Name));
@@ -47,32 +57,36 @@ internal sealed record RowProjection(DataType Type, Func<object?, object?> Conve
 
     private static object? Item(object? row, int at) => (row as object?[])?[at];
 
-    private static IEnumerable<Output> Expand(Output output, FieldRules rules)
+    /// <param name="ownName">The field's name before flattening.</param>
+    private static IEnumerable<Output> Expand(Output output, string ownName, FieldRules rules)
     {
         var (field, origin, read) = output;
-        if (rules.Match(field.Name))
+        var isMasked = rules.Masked.Contains(field.Name) || rules.Masked.Contains(ownName);
+        if (isMasked || !rules.Flattens || field.Type.Kind != DataKind.Row)
         {
-            var text = field with { Type = DataType.Of(DataKind.String).OrNull(field.Type.IsNullable) };
-            return [new(text, origin, row => read(row) is null ? null : FieldRules.MaskText)];
+            var masked = isMasked ? NestedMasks.Whole(field.Type) : rules.Masked.Within(field.Type);
+            return [masked is null ? output : new(field with { Type = masked.Type }, origin, row => masked.Convert(read(row)))];
         }
 
-        return !rules.Flattens || field.Type.Kind != DataKind.Row ? [output] : field.Type.Fields.SelectMany((inner, at) =>
+        return field.Type.Fields.SelectMany((inner, at) =>
         {
             var name = $"{field.Name}_{inner.Name}";
             var flat = new DataField(name, inner.Type.OrNull(inner.Type.IsNullable || field.Type.IsNullable), NumberOf(name));
-            return Expand(new(flat, origin, row => Item(read(row), at)), rules);
+            return Expand(new(flat, origin, row => Item(read(row), at)), inner.Name, rules);
         });
     }
 
-    /// <summary>A JSON field has no fixed members and stays whole, so a mask for one of them would have no effect.</summary>
+    /// <summary>A JSON field has no fixed members and stays whole, so the flattened name of one of them would have no effect.</summary>
     private static void RefuseNamesInsideJson(List<Output> outputs, FieldRules rules)
     {
-        foreach (var name in rules.Masked.Concat(rules.Picked).Except(outputs.Select(output => output.Field.Name)))
+        var names = rules.Masked.Concat(rules.Picked);
+        foreach (var name in names.Except(outputs.Select(output => output.Field.Name), StringComparer.OrdinalIgnoreCase))
         {
             var json = outputs.Select(output => output.Field)
-                .FirstOrDefault(field => field.Type.Kind == DataKind.Json && name.StartsWith($"{field.Name}_", StringComparison.Ordinal));
+                .FirstOrDefault(field => field.Type.Kind == DataKind.Json && rules.CanBeMember(name, field.Name));
             if (json is null) continue;
-            throw new ConnectorException($"{name} is inside the JSON field {json.Name}, which is not flattened: mask or pick all of it");
+            throw new ConnectorException(
+                $"{name} is inside the JSON field {json.Name}, which is not flattened: pick all of it, or mask the member by its own name");
         }
     }
 

@@ -79,6 +79,7 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
             }
         }
 
+        await common.Transforms.Names.RequireAsync(offsets: null, ct);
         return accepted;
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Registry.Rows;
 using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
@@ -9,6 +10,8 @@ internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
     KeyedTopics keyed, WrittenTopics written, string? deadLetterTopic)
 {
+    private const int KeyLengthMax = 500;
+
     /// <summary>The targets to which a field has routed rows of a topic.</summary>
     private static readonly StateFamily<(string Topic, string Target), bool> Routes = new(
         "route ",
@@ -72,6 +75,7 @@ internal sealed class SourceRun(
                 continue;
             }
 
+            if (transforms.Names.IsOpen) await RequireNamesAsync(batch, ct);
             for (var i = 0; i < batch.Records.Count; i++)
             {
                 var rejected = batch.Rejections.Count;
@@ -79,7 +83,6 @@ internal sealed class SourceRun(
                 if (batch.Rejections.Count > rejected) RaiseAlarm(batch, batch.Records[i].Topic, batch.Details[i]);
             }
 
-            if (_records.Count > 0) MaskUsage.Record(transforms.Rules, batch, transactions.State);
             if (source.StoresLosses) await resources.CopyLastingAsync(batch.Changes, ct);
             foreach (var (name, value) in inherited) batch.Changes.TryAdd(name, value);
             inherited.Clear();
@@ -91,6 +94,19 @@ internal sealed class SourceRun(
             _records.Clear();
             _problems.Clear();
         }
+    }
+
+    /// <summary>Precedes the transforms, so that a batch that must wait creates no topic and registers no schema.</summary>
+    private async Task RequireNamesAsync(SourceBatch batch, CancellationToken ct)
+    {
+        var offsets = source.StoresLosses ? batch.Changes : null;
+        if (offsets is not null) transforms.Names.Recall(transactions.State.With(offsets));
+        for (var i = 0; i < batch.Records.Count && transforms.Names.IsOpen; i++)
+        {
+            if (!batch.Details[i].IsMetadata) transforms.Observe(OriginalOf(batch.Records[i], batch.Details[i]));
+        }
+
+        await transforms.Names.RequireAsync(offsets, ct);
     }
 
     /// <summary>Stores a loss for each table whose topic was deleted.</summary>
@@ -147,19 +163,26 @@ internal sealed class SourceRun(
         }
     }
 
-    private static void Reject(SourceBatch batch, in TransformRecord record, string problem) => batch.Rejections.Add(new Rejection(
-        record.TypedKey is { } key ? RowJson.ToBytes(key.Type, key.Value) : record.Key,
-        record.TypedValue is { } value ? RowJson.ToBytes(value.Type, value.Value) : record.Value,
-        record.Headers ?? [],
-        record.Topic,
-        problem));
+    private static TransformRecord OriginalOf(Record record, RecordDetails details) =>
+        new(record.Topic, record.Key, record.Value, record.Headers) { TypedKey = details.Key, TypedValue = details.Value };
+
+    /// <summary><see cref="HiddenRejections"/> need the original values, to remove them from the reason. A row's position is its key,
+    /// which no rule hides.</summary>
+    private void Reject(SourceBatch batch, in TransformRecord original, in TransformRecord changed, string problem)
+    {
+        var hides = transforms.Rules.Hides;
+        var record = hides ? original : changed;
+        var key = record.TypedKey is { } typedKey ? RowJson.ToBytes(typedKey.Type, typedKey.Value) : record.Key;
+        var value = record.TypedValue is { } typed ? RowJson.ToBytes(typed.Type, typed.Value) : record.Value;
+        var origin = !hides || key is null ? changed.Topic
+            : $"{changed.Topic}, key {MessageFormat.Shorten(Encoding.UTF8.GetString(key), KeyLengthMax)}";
+        batch.Rejections.Add(new(key, value, record.Headers ?? [], origin, problem));
+    }
 
     private async ValueTask TransformAsync(SourceBatch batch, Record record, RecordDetails details, CancellationToken ct)
     {
-        var changed = new TransformRecord(record.Topic, record.Key, record.Value, record.Headers)
+        var changed = OriginalOf(record, details) with
         {
-            TypedKey = details.Key,
-            TypedValue = details.Value,
             IsRow = transforms.MovesRows
                 && (details.IsChange || (transforms.MovesKeyedRecords && record.Key is not null && !source.DeletesMovedRows)),
             IsRouted = details.Move is not null,
@@ -178,7 +201,7 @@ internal sealed class SourceRun(
         }
         else if ((details.Problem ?? problem) is { } reason)
         {
-            Reject(batch, changed, reason);
+            Reject(batch, OriginalOf(record, details), changed, reason);
         }
         else
         {
@@ -233,7 +256,7 @@ internal sealed class SourceRun(
         }
         catch (FormatException mismatch)
         {
-            Reject(batch, changed, mismatch.Message);
+            Reject(batch, OriginalOf(record, details), changed, mismatch.Message);
             return;
         }
 
@@ -241,7 +264,8 @@ internal sealed class SourceRun(
         if (bytes > bytesMax) bytesMax = (await transactions.TopicAsync(topic, isFresh: true, ct)).BytesMax;
         if (bytes > bytesMax)
         {
-            Reject(batch, changed, $"it has {bytes} bytes, and the topic takes {bytesMax} (max.message.bytes)");
+            var problem = $"it has {bytes} bytes, and the topic takes {bytesMax} (max.message.bytes)";
+            Reject(batch, OriginalOf(record, details), changed, problem);
             return;
         }
 

@@ -27,13 +27,17 @@ internal sealed class Transforms
         RoutesByField = fields.Length > 0;
         var moved = settings.Choice("moved-rows", "auto", "delete", "keep");
         (MovesRows, MovesKeyedRecords) = (moved != "keep" && (Filters || RoutesByField), moved == "delete");
-        if (fields.FirstOrDefault(Rules.Masked.Contains) is { } masked)
+        Names = new(Rules, FilterFieldsOfRows.Except(_filter?.OptionalFields ?? []));
+        if (fields.FirstOrDefault(Rules.MasksPath) is { } masked)
         {
             throw settings.Wrong("mask", $"names {masked}, whose values a route would reveal: route by another field");
         }
     }
 
     public FieldRules Rules { get; }
+
+    /// <summary>Sees each record that <see cref="Apply(ref TransformRecord)"/> or <see cref="Observe"/> is given.</summary>
+    public NameCheck Names { get; }
 
     public bool ChangesRows => !Rules.IsEmpty;
 
@@ -101,6 +105,12 @@ internal sealed class Transforms
     /// <summary>Equal for topics whose records can have the same target.</summary>
     public string RoutePatternOf(string topic) => TemplateOf(topic)?.Fill(topic) ?? topic;
 
+    /// <summary>Shows a record to <see cref="Names"/> without transforming it.</summary>
+    public void Observe(in TransformRecord record)
+    {
+        if (Read(record, out var content) is null) Names.Observe(new RecordFields(record, content));
+    }
+
     /// <summary>Applies only the field rules, to plain JSON.</summary>
     /// <inheritdoc cref="Apply(ref TransformRecord)"/>
     public string? Apply(ref byte[]? key, ref byte[]? value, IReadOnlyList<RecordHeader>? headers = null)
@@ -120,6 +130,7 @@ internal sealed class Transforms
         var (topic, selects) = (Route(record.Topic), !record.IsRouted && (Filters || route is not null));
         object? content = null;
         var problem = selects || ChangesRows ? Read(record, out content) : null;
+        if (Names.IsOpen && content is not null && problem is null) Names.Observe(new RecordFields(record, content));
         if (selects && problem is null)
         {
             try
@@ -134,7 +145,7 @@ internal sealed class Transforms
 
         record.Topic = topic;
 
-        // A record that cannot be routed is masked too, because it becomes a dead letter.
+        // A record that cannot be routed is masked too, because its old version may be deleted by its values.
         if (!ChangesRows || record is { IsDropped: true, Move: null }) return problem;
 
         // A key is enough to delete a row.
@@ -212,7 +223,6 @@ internal sealed class Transforms
             record.TypedValue = RowProjection.IsEnvelope(typed.Type, record.Headers)
                 ? Project(typed, _envelopes, RowProjection.OfEnvelope)
                 : Project(typed, _rows, RowProjection.OfRow);
-            Rules.HasSeenRow = true;
         }
         else if (content is JsonObject whole)
         {
@@ -220,7 +230,6 @@ internal sealed class Transforms
             JsonNulls.Mark(whole, jsonNulls);
             JsonNode?[] rows = RowChange.IsEnvelope(whole, record.Headers) ? [whole["before"], whole["after"]] : [whole];
             foreach (var row in rows) problem = _json.ApplyToRow(row) ?? problem;
-            Rules.HasSeenRow |= rows[^1] is JsonObject;
             if (jsonNulls is not []) record.Headers = JsonNulls.Replace(record.Headers!, JsonNulls.MarksIn(whole));
             record.Value = JsonText.BytesOf(whole);
             if (record.TypedValue is { } json) record.TypedValue = json with { Value = JsonText.TextOf(whole) };

@@ -75,7 +75,7 @@ internal sealed class ScanAdmission(ChangeCapture capture, bool hasPosition)
 
         var added = _candidates.Values.Select(each => each.Table).Where(each => each.Columns is not [] && capture.Progress[each].Id == 0);
         var lost = known.All.Where(each => _candidates.GetValueOrDefault(each.Name) is { Table.Columns: [] })
-            .Where(each => each.Columns.Select(old => old.Name).Intersect(capture.Settings.Masked)
+            .Where(each => each.Columns.Select(old => old.Name).Where(capture.Settings.Masked.Contains)
                 .Any(masked => added.Any(table => table.IndexOf(masked) < 0)))
             .Select(each => each.Name).ToHashSet();
         known.Miss(lost.Contains, gap: "gone");

@@ -70,8 +70,6 @@ internal sealed class ScanSource(ConnectorContext context, IReadOnlyDictionary<s
         {
         }
 
-        protected override bool IgnoresColumnCase => true;
-
         protected override bool HasTableIds => false;
     }
 }

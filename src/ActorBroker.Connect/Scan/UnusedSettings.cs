@@ -4,8 +4,8 @@ using ActorBroker.Connect.Capture;
 
 namespace ActorBroker.Connect.Scan;
 
-/// <summary>Refuses a setting that names no table or column, and so is misspelled. A migration must not stop a running connector, so each
-/// setting is checked only while it is new.</summary>
+/// <summary>Refuses a key, cursor or range column that names no table or column, and so is misspelled. A migration must not stop a
+/// running connector, so each setting is checked only while it is new.</summary>
 internal static class UnusedSettings
 {
     private static readonly StateEntry<string[]> Checked = new("checked settings", StateFormat.ListOf(' '));
@@ -13,7 +13,7 @@ internal static class UnusedSettings
     /// <param name="tables">By name; null for one that cannot be read, which has a problem of its own.</param>
     public static void Refuse(ScanSettings settings, Dictionary<string, ScannedTable?> tables, ChangeCapture capture)
     {
-        var checks = Check(settings, tables, capture.FilterColumns)
+        var checks = Check(settings, tables)
             .Select(each => (Id: Convert.ToHexStringLower(XxHash32.Hash(Encoding.UTF8.GetBytes(each.Setting))), each.Problem)).ToList();
         var known = capture.Progress[Checked];
         if (checks.Find(each => each.Problem is not null && !known.Contains(each.Id)).Problem is { } problem)
@@ -24,8 +24,7 @@ internal static class UnusedSettings
         capture.Progress[Checked] = [.. checks.Select(each => each.Id)];
     }
 
-    private static IEnumerable<(string Setting, string? Problem)> Check(
-        ScanSettings settings, Dictionary<string, ScannedTable?> tables, FilterColumns filter)
+    private static IEnumerable<(string Setting, string? Problem)> Check(ScanSettings settings, Dictionary<string, ScannedTable?> tables)
     {
         (string Name, IReadOnlyDictionary<string, string> Entries, Func<ScannedTable, bool> IsUsed)[] sections =
         [
@@ -42,15 +41,8 @@ internal static class UnusedSettings
             yield return ($"{section.Name}.{name}={column}", problem is null ? null : $"the setting {section.Name}.{name} names {problem}");
         }
 
-        if (settings.DefaultCursor is { } cursor)
-        {
-            yield return Column("cursor", cursor, isUsed: tables.Values.Any(table => table is null or { Cursor: not null }));
-        }
-
-        var unmatched = filter.UnmatchedIn([.. tables.Select(each => each.Value?.Source ?? new(0, "", each.Key))]);
-        foreach (var path in settings.FilterFields) yield return Column("filter", path, isUsed: !unmatched.Contains(path));
-
-        static (string, string?) Column(string setting, string name, bool isUsed) =>
-            ($"{setting}={name}", isUsed ? null : $"the setting {setting} names {name}, but no scanned table has that column");
+        if (settings.DefaultCursor is not { } cursor) yield break;
+        var isUsed = tables.Values.Any(table => table is null or { Cursor: not null });
+        yield return ($"cursor={cursor}", isUsed ? null : $"the setting cursor names {cursor}, but no scanned table has that column");
     }
 }

@@ -40,8 +40,10 @@ internal sealed class SearchSink : SinkConnector, IVerifiable
         (_server, _offsetsId) = (new SearchServer(_peer), context.OffsetsId);
         _lastKeys = new(_server, context.Clock);
         (Address, Modes) = (context.Settings.Unresolved("to"), new(context));
-        var renamed = context.Settings.Section("rename");
-        _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
+        var renamed = context.Settings.Section("rename").DistinctBy(each => each.Key, StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(StringComparer.OrdinalIgnoreCase);
+        _masked = Running.FieldList.Masked(context.Settings).Select(name => renamed.GetValueOrDefault(name, name))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
     }
 
     public override bool KeepsCurrentRows => true;

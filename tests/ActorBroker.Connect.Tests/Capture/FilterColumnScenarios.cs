@@ -33,8 +33,8 @@ internal sealed class FilterColumnScenarios(ConnectHarness harness, string conne
 
     public async Task ExpectPreparedRenameToContinueAsync()
     {
-        await User.RunAsync("restart", "--set", Both);
-        await User.ExpectAsync("filter names state, which no captured table has");
+        Assert.Contains("or write state? if the field may be absent", (await User.TryAsync("restart", "--set", Both)).FailedWith(1).Error);
+        await User.RunAsync("restart", "--set", "filter=(st = 'open') and (state? = 'open')");
 
         await run(Migration);
 
@@ -43,21 +43,18 @@ internal sealed class FilterColumnScenarios(ConnectHarness harness, string conne
 
     public async Task ExpectMisspelledColumnReportedAsync()
     {
-        await User.RunAsync("restart", "--set", "filter=ts = 'open'");
-        await User.ExpectAsync("filter names ts, which no captured table has");
-        await run("INSERT INTO jobs VALUES (3, 'done', '')");
-        await PublishedAsync("\"id\":3");
+        var refused = (await User.TryAsync("restart", "--set", "filter=ts = 'open'")).FailedWith(1);
+        Assert.Contains("filter names ts, but the fields are id, st, note", refused.Error, StringComparison.Ordinal);
 
-        await User.RunAsync("restart", "--set", Filter);
-        await User.RunAsync("snapshot", $"{schema}.jobs");
+        await run("INSERT INTO jobs VALUES (3, 'done', 'secret'), (4, 'open', '')");
 
-        await User.ExpectEqualAsync(1);
+        Assert.DoesNotContain("secret", await PublishedAsync("\"id\":4"), StringComparison.Ordinal);
+        await User.ExpectEqualAsync(2);
     }
 
     private async Task FinishMigrationAsync(long[] others)
     {
         await PublishedAsync("\"id\":5");
-        await User.ExpectAsync("filter names st, which no captured table has");
         await User.RunAsync("restart", "--set", "filter=state = 'open'");
         await User.ExpectEqualAsync([.. others, 2]);
         Assert.DoesNotContain("secret", await PublishedAsync(""), StringComparison.Ordinal);

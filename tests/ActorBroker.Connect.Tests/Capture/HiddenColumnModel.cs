@@ -164,7 +164,7 @@ internal sealed class HiddenColumnModel(int seed, bool hasIds, string rule, bool
         var (settings, rules) = (new CaptureSettings(given, ""), new FieldRules(given));
         _progress = new(new(_offsets));
         _known = new(_lineage, _progress, hasIds);
-        _columns = new(rules, settings, _progress, _known, new(rules, settings, _progress, ignoresCase: false));
+        _columns = new(rules, settings, _progress, _known, new(rules));
     }
 
     /// <summary>Catches up with the log, and then publishes a row of each selected table.</summary>

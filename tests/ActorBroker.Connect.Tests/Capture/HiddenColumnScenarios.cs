@@ -65,22 +65,22 @@ public static class HiddenColumnScenarios
         Assert.DoesNotContain("secret", string.Concat(published.Select(record => record.Value)), StringComparison.Ordinal);
     }
 
-    /// <summary>Expects an alarm for an entry that matches nothing, and that a table with the column that it means is left out.</summary>
+    /// <summary>Expects that an entry without a match is refused, and that an optional one leaves out the table it means.</summary>
     internal static async Task ExpectInexactMaskAsync(ConnectHarness harness, string connector, string schema, Func<string, Task> run)
     {
         var user = new RemedyDriver(harness, connector);
-        await user.RunAsync("restart", "--set", "mask=PIN");
-        await user.ExpectAsync("names PIN, which no captured table has");
+        Assert.Contains("mask names pin, but the fields are", (await user.TryAsync("restart", "--set", "mask=pin")).FailedWith(1).Error);
+        await user.RunAsync("restart", "--set", "mask=cards.pin?");
 
         await run(Cards);
 
-        foreach (var entry in (string[])["PIN", "cards.pin", $"{schema}.cards.pin", "code"])
+        foreach (var entry in (string[])["cards.pin", $"{schema}.cards.pin", "code"])
         {
-            await user.RunAsync("restart", "--set", $"mask={entry}", "--set", "rename.pin=code");
+            await user.RunAsync("restart", "--set", $"mask={entry}?", "--set", "rename.pin=code");
             Assert.Matches("add pin to the setting mask", await user.ExpectAsync($"names {entry}, which does not hide"));
         }
 
-        await user.RunAsync("restart", "--set", "mask=code,pin");
+        await user.RunAsync("restart", "--set", "mask=code?,PIN");
         await user.ExpectEqualAsync(1, 1);
         Assert.DoesNotMatch("secret", string.Concat((await harness.ReadAsync($"{connector}.{schema}.cards", 1)).Select(row => row.Value)));
     }

@@ -214,7 +214,7 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
     {
         await CreateAsync("{ _id: 1 }", "{ _id: 2 }");
         await _database.RunAsync("""{ collMod: "t", changeStreamPreAndPostImages: { enabled: true } }""");
-        await StartAsync("pick=_id,v");
+        await StartAsync("pick=_id,v?");
         await VerifyAsync(2);
         foreach (var (version, length) in (ValueTuple<int, int>[])[(1, 9_000_000), (2, 15_100_000)])
         {
@@ -226,7 +226,8 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
         Assert.Equal("r r u u u u", await OperationsAsync("t", 6));
         Assert.Equal(
             ["""{"$numberInt":"1"}""", """{"$numberInt":"2"}"""],
-            (await _harness.ReadAsync(Name + InternalNames.DeadLettersSuffix, 2)).Select(letter => letter.Value));
+            (await _harness.ReadAsync(Name + InternalNames.DeadLettersSuffix, 2)).Select(letter => System.Text.Encoding.UTF8
+                .GetString(letter.Headers.Single(header => header.Key == "dead-letter.origin").Value!).Split("_id ")[1]));
     }
 
     [SkippableFact]
@@ -271,20 +272,20 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
     }
 
     [SkippableFact]
-    public async Task A_mask_that_names_no_field_exactly_is_reported()
+    public async Task A_mask_or_filter_that_names_no_field_holds_the_documents_back()
     {
-        await CreateAsync("{ _id: 1, v: 1 }");
+        await CreateAsync("{ _id: 1, v: 1, card: { pin: 'secret' } }");
         await _database.Of("u").InsertOneAsync(BsonDocument.Parse("{ _id: 1 }"));
-        await StartAsync("tables=*", "mask=t.pin,late");
+        await StartAsync("tables=*", "mask=t.pin,late?", "filter=w != 3", "running=no");
         var user = new RemedyDriver(_harness, Name);
-        await user.ExpectAsync("names t.pin, late, which no captured table has");
+        Assert.Contains("filter names w, but the fields are", await user.ExpectAsync("mask names t.pin, but the fields are"));
+        Assert.Empty(await _harness.ReadAsync(TopicOf("t"), 0));
 
+        await user.RunAsync("restart", "--set", "mask=pin,late?", "--set", "filter=v != 3");
         await _database.Of("u").InsertOneAsync(BsonDocument.Parse("{ _id: 2, late: 1 }"));
-        await user.ExpectAsync("names t.pin, which no captured table has");
         await _database.Of("t").InsertOneAsync(BsonDocument.Parse("{ _id: 2, pin: 'secret' }"));
 
-        await user.ExpectAsync("add pin to the setting mask");
-        await user.RunAsync("restart", "--set", "mask=pin,late");
+        await _harness.ReadAsync(TopicOf("t"), 2);
         await user.ExpectEqualAsync(2, 2);
         Assert.DoesNotMatch("secret", string.Concat((await _harness.ReadAsync(TopicOf("t"), 2)).Select(each => each.Value)));
     }
@@ -293,14 +294,15 @@ public sealed class MongoSourceTests(StoreServers servers, SharedHarness shared)
     public async Task A_document_with_a_field_twice_raises_an_alarm_and_stops_nothing()
     {
         await CreateAsync("{ _id: 1 }");
-        var connector = await StartAsync("mask=v");
+        var connector = await StartAsync("mask=v?");
         var twice = new BsonDocument { ["_id"] = 2, ["v"] = "secret", ["w"] = "secret" }.ToBson();
         twice[Array.LastIndexOf(twice, (byte)'w')] = (byte)'v';
         using var raw = new RawBsonDocument(twice);
         await _database.GetCollection<RawBsonDocument>("t").InsertOneAsync(raw);
 
         Assert.DoesNotContain("secret", (await _harness.ReadAsync(TopicOf("t"), 2))[1].Value, StringComparison.Ordinal);
-        Assert.Equal("""{"$numberInt":"2"}""", Assert.Single(await _harness.ReadAsync(Name + InternalNames.DeadLettersSuffix, 1)).Value);
+        var letter = Assert.Single(await _harness.ReadAsync(Name + InternalNames.DeadLettersSuffix, 1));
+        Assert.Contains(letter.Headers, header => header.Value.AsSpan().EndsWith("""_id {"$numberInt":"2"}"""u8));
         await _harness.StatusAsync(connector, status => status.Lag?.Alarm?.Contains("malformed", StringComparison.Ordinal) == true);
     }
 

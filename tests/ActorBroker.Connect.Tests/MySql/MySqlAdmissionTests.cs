@@ -195,7 +195,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     }
 
     [SkippableFact]
-    public async Task A_filter_that_names_no_column_is_reported()
+    public async Task A_filter_that_names_no_column_is_refused()
     {
         await using var capture = await StartFilteredAsync(isOnlyTable: true);
 
@@ -203,7 +203,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
     }
 
     [SkippableFact]
-    public async Task A_mask_that_names_no_column_exactly_is_reported()
+    public async Task A_mask_that_names_no_column_publishes_nothing()
     {
         await using var capture = await StartAsync(MySqlServers.MariaDb, Items);
 

@@ -83,20 +83,59 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableTheory]
+    [InlineData("typed-json")]
+    [InlineData("avro")]
+    public async Task A_mask_reaches_into_JSON_and_composite_columns(string encoding)
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, """
+            CREATE TYPE card AS (pin int, until date, note text);
+            CREATE TABLE users (id int PRIMARY KEY, doc jsonb, main card, others card[]);
+            INSERT INTO users VALUES (1, '{"a":[{"PIN":"secret"}]}', (987654321, 'infinity', 'kept'), '{"(987654321,,kept)"}')
+            """);
+
+        await StartAsync(capture, [1], "mask=pin,until", $"encoding={encoding}");
+
+        var value = Assert.Single(await capture.ValuesAsync("users", 1)).Json;
+        Assert.DoesNotMatch("secret|987654321|9999", value);
+        Assert.Contains("kept", value, StringComparison.Ordinal);
+        if (encoding == "avro") return;
+        var record = (await shared.Harness.ReadAsync($"{capture.Name}.public.users", 1))[0];
+        Assert.DoesNotContain(record.Headers, header => header.Key == Infinities.Header && header.Value is not []);
+    }
+
+    [SkippableFact]
+    public async Task A_mask_for_an_attribute_that_plain_JSON_has_as_text_is_refused()
+    {
+        await using var capture = await CaptureHarness.CreateAsync(server, shared, """
+            CREATE TYPE card AS (pin text); CREATE TABLE users (id int PRIMARY KEY, doc jsonb, main card);
+            INSERT INTO users VALUES (1, '{"a":[{"PIN":"secret"}]}', ROW('secret'))
+            """);
+        await shared.Harness.CreateAsync(capture.Name, "postgres", $"from={capture.Database.Address}", "tables=users", "mask=pin");
+        var user = new RemedyDriver(shared.Harness, capture.Name);
+        await user.ExpectAsync("add main to the setting mask");
+
+        await user.RunAsync("restart", "--set", "mask=pin,main");
+
+        await user.ExpectEqualAsync(1);
+        Assert.DoesNotMatch("secret", Assert.Single(await capture.ValuesAsync("users", 1)).Json);
+    }
+
+    [SkippableTheory]
     [InlineData("pni", "pin", "outbox=outbox", "outbox-topic={topic}")]
     [InlineData("payload_pni", "payload_pin", "flatten=on")]
-    public async Task A_mask_that_no_published_field_matches_is_reported(string wrong, string right, params string[] settings)
+    public async Task A_mask_that_matches_no_field_holds_the_first_records_back(string wrong, string right, params string[] settings)
     {
         await using var capture = await CaptureHarness.CreateAsync(
             server, shared, $"{CaptureHarness.Items} CREATE TABLE outbox (aggregateid int PRIMARY KEY, payload jsonb)");
-        var user = await StartAsync(capture, right == "pin" ? [0, 1] : [1, 0], [$"mask={wrong},{right}", .. settings]);
+        await capture.RunAsync("DELETE FROM items");
+        var user = await StartAsync(capture, [0, 0], [$"mask={wrong},{right}", .. settings]);
 
-        await capture.RunAsync("INSERT INTO outbox VALUES (1, '{}')");
-        await user.ExpectAsync($"names {right}, {wrong}, which no published record");
         await capture.RunAsync("""INSERT INTO outbox VALUES (2, '{"pin":7}')""");
-        await user.ExpectAsync($"names {wrong}, which no published record");
+        Assert.Contains(right, await user.ExpectAsync($"names {wrong}, but the fields are"), StringComparison.Ordinal);
 
         await user.RunAsync("restart", "--set", $"mask={right}");
+        var published = Assert.Single(await shared.Harness.ReadAsync($"{capture.Name}.public.outbox", 1));
+        Assert.Contains("pin\":\"***\"", published.Value, StringComparison.Ordinal);
         await user.ExpectHealthyAsync();
     }
 
@@ -119,7 +158,7 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableFact]
-    public async Task A_filter_that_names_no_column_is_reported()
+    public async Task A_filter_that_names_no_column_is_refused()
     {
         await using var capture = await StartFilteredAsync(isOnlyTable: true);
 
@@ -127,7 +166,7 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
     }
 
     [SkippableFact]
-    public async Task A_mask_that_names_no_column_exactly_is_reported()
+    public async Task A_mask_that_names_no_column_publishes_nothing()
     {
         await using var capture = await CaptureHarness.CreateAsync(server, shared, CaptureHarness.Items);
         await StartAsync(capture, [1]);
@@ -153,9 +192,10 @@ public sealed class PostgresAdmissionTests(PostgresServer server, SharedHarness 
         await user.RunAsync("delete");
         await capture.RunAsync("ALTER TABLE cards RENAME pin TO code");
 
-        await capture.StartAsync("tables=public.*", "mask=pin");
-        await user.ExpectAsync("names pin, which no captured table has");
-        Assert.True(await user.VerifyAsync() is [{ Error: null, Different: 0, Equal: 1 }]);
+        await shared.Harness.CreateAsync(capture.Name, "postgres", $"from={capture.Database.Address}", "tables=public.*", "mask=pin");
+        await user.ExpectAsync("names pin, but the fields are id, code");
+        await user.RunAsync("restart", "--set", "mask=pin?");
+        await user.ExpectEqualAsync(1);
     }
 
     [SkippableTheory]

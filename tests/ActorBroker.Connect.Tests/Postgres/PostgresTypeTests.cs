@@ -152,7 +152,8 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedHarness share
 
         await capture.RunAsync("UPDATE items SET n = 2 WHERE id = 2");
 
-        Assert.All(deadLetters, deadLetter => Assert.Contains("\"pin\":\"***\"", deadLetter.Value, StringComparison.Ordinal));
+        Assert.All(deadLetters, deadLetter => Assert.Equal((null, null), (deadLetter.Key, deadLetter.Value)));
+        Assert.Contains(deadLetters[0].Headers, header => header.Value.AsSpan().EndsWith("""items, key {"id":1}"""u8));
         const string Rest = "a:null,pin:***,era:0044-03-15 BC}";
         await capture.ExpectAsync(
             "items", $"r{{id:1,d:null,n:1.0,{Rest}", $"r{{id:2,d:null,n:null,{Rest}", $"r{{id:3,d:null,n:1.0,{Rest}",

@@ -15,6 +15,7 @@ public sealed class SettingsTests
     [InlineData(
         "mask=a", "{'before':{'a':1},'after':{'a':2},'op':'u','source':{}}",
         "{'before':{'a':'***'},'after':{'a':'***'},'op':'u','source':{}}")]
+    [InlineData("mask=a,b?", "{'x':[{'A':1},{'a':null}],'B?':2}", "{'x':[{'A':'***'},{'a':null}],'B?':'***'}")]
     [InlineData("rename.a=b", "{'a':1,'b':2}", "two fields would have the name b")]
     [InlineData("mask=a", "{'a':1,'a':2}", "the value is not a JSON object")]
     [InlineData("mask=a", "{'b':'\\ud800'}", "the value is not a JSON object")]

@@ -31,6 +31,7 @@ public sealed class TransformTests
     [InlineData("id > 0 or id < 0 and _op = d", true)]
     [InlineData("not (_op = u and _topic = orders)", false)]
     [InlineData("column_of_another_table = 1", true)]
+    [InlineData("total? > 13 or 'id'? < 0", false)]
     public void A_filter_treats_plain_and_typed_changes_alike(string filter, bool passes) => Assert.All(
         BothForms($"{{'after':{Order},'op':'u','source':{{}}}}"),
         record => Assert.Equal((null, !passes), (Of($"filter={filter}").Apply(ref record), record.IsDropped)));
@@ -89,6 +90,8 @@ public sealed class TransformTests
     [InlineData("inside the JSON field extra", "flatten=on", "mask=extra_ok")]
     [InlineData("would have the name id", "rename.note=id")]
     [InlineData("a route would reveal", "mask=note", "route={field:note}")]
+    [InlineData("a route would reveal", "mask=City", "route={field:to.city}")]
+    [InlineData("a route would reveal", "mask=to?", "route={field:to.city}")]
     public void Rules_that_fit_no_record_stop_the_connector(string expected, params string[] settings)
     {
         var record = BothForms($"{{'after':{Order},'op':'c','source':{{}}}}")[1];
@@ -106,6 +109,64 @@ public sealed class TransformTests
 
         Assert.Equal("""{"a_b":"***"}""", Encoding.UTF8.GetString(record.Value!));
     }
+
+    [Theory]
+    [InlineData("'to':{'city':'St. Gallen','pin':'***'},'extra':{'ok':'***'}", "mask=PIN,Ok?")]
+    [InlineData("'to_city':'St. Gallen','to_pin':'***'", "mask=pin", "flatten=on")]
+    public void A_mask_ignores_case_and_reaches_nested_fields(string expected, params string[] settings) =>
+        Assert.All(BothForms($"{{'after':{Order},'op':'c','source':{{}}}}"), record =>
+        {
+            Assert.Null(Of(settings).Apply(ref record));
+            var value = record.TypedValue is { } typed ? RowJson.ToJson(typed.Type, typed.Value) : Encoding.UTF8.GetString(record.Value!);
+            Assert.Contains(expected, value.Replace('"', '\''), StringComparison.Ordinal);
+        });
+
+    [Theory]
+    [InlineData(
+        "[{'a': 1, 'Pin': {'x': [1]}, 'pin': null, 'p\\u0069n': 'x'}]", "[{'a': 1, 'Pin': '***', 'pin': null, 'p\\u0069n': '***'}]")]
+    [InlineData("{'a': 'pin'}", "{'a': 'pin'}")]
+    [InlineData("{'a': 1, 'pin'", "'***'")]
+    public void A_mask_changes_nothing_else_in_an_array_of_JSON_values(string json, string expected)
+    {
+        var type = DataType.Row("Row", new DataField("docs", DataType.Array(DataType.Of(DataKind.Json))));
+        var record = Plain("") with { TypedValue = new(type, new object?[] { new object?[] { json.Replace('\'', '"') } }) };
+
+        Assert.Null(Of("mask=pin").Apply(ref record));
+
+        Assert.Equal(expected.Replace('\'', '"'), ((object?[])((object?[])record.TypedValue!.Value.Value!)[0]!)[0]);
+    }
+
+    [Fact]
+    public void A_mask_for_a_member_of_the_key_is_refused()
+    {
+        var record = Plain("{'id':{'email':'a'}}") with { Key = Batches.Bytes("""{"id":{"email":"a"}}""") };
+
+        Assert.Contains("in the records' keys", Assert.Throws<ConnectorException>(() => Of("mask=EMAIL").Apply(ref record)).Message);
+    }
+
+    [Theory]
+    [InlineData(null, "mask=PIN,ok,late?", "pick=to,late?", "filter=to.city = x and extra.ok = y and late? = z and _op = c")]
+    [InlineData(null, "flatten=on", "mask=to_pin", "pick=to_city")]
+    [InlineData(null, "mask=late,late?")]
+    [InlineData("mask names to.pin, but the fields are id, total, note, to, city, pin, extra, ok: correct", "mask=to.pin")]
+    [InlineData("pick names city, ID, but the fields are id, total, note, to, extra: correct the name, or write city? if", "pick=city,ID")]
+    [InlineData("pick names to, but the fields are id, total, note, to_city, to_pin", "flatten=on", "pick=to")]
+    [InlineData("filter names to.cty, but the fields are id, total, note, to, to.city, to.pin, extra, extra.ok", "filter=to.cty = x")]
+    public void Each_name_must_match_a_field_as_its_setting_reaches_it(string? problem, params string[] settings) =>
+        Assert.All(BothForms($"{{'after':{Order},'op':'c','source':{{}}}}"), record =>
+        {
+            var transforms = Of(settings);
+            transforms.Observe(record);
+            if (problem is null) Assert.Null(transforms.Names.Problem);
+            else Assert.Contains(problem, transforms.Names.Problem, StringComparison.Ordinal);
+        });
+
+    [Theory]
+    [InlineData("duplicate key: Key (n)=(7) exists", "duplicate key: Key (n)=… exists")]
+    [InlineData("\"n\" cannot be \"x\" or 'it's', and ada@example.org isn't valid", "\"n\" cannot be … or …, and … isn't valid")]
+    public void The_reason_of_a_dead_letter_with_hidden_fields_quotes_no_value(string reason, string expected) => Assert.Equal(
+        expected,
+        HiddenRejections.WithoutContent(new(null, Batches.Bytes("""{"n":7,"to":"ada@example.org"}"""), [], "", reason), []).Reason);
 
     private static Transforms Of(params string[] settings) => new(Batches.Context(".", settings).Settings);
 

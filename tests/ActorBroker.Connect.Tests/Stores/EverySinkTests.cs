@@ -103,9 +103,8 @@ public sealed class EverySinkTests(
             copy.Name + encoding, "postgres", $"from{source.To[2..]}", $"tables={string.Join(',', tables)}", $"encoding={encoding}",
             "partitions=2", "mask=pin")));
         foreach (var capture in captures) await Harness.StatusAsync(capture, status => status.Records == 6 * tables.Length);
-        await using var sink = await (copy with { Settings = [.. copy.Settings, "mask=code"] }).StartAsync(Harness);
-        await sink.StatusAsync(status => status.Lag is { Amount: 0, Waiting: null, Alarm: { } alarm }
-            && alarm.StartsWith("the setting mask names code", StringComparison.Ordinal));
+        await using var sink = await (copy with { Settings = [.. copy.Settings, "mask=code?"] }).StartAsync(Harness);
+        await sink.StatusAsync(status => status.Lag is { Amount: 0, Waiting: null, Alarm: null });
         Assert.Equal(12 * tables.Length, (await sink.CountEqualAsync()).Sum());
 
         foreach (var table in tables)
