@@ -64,8 +64,6 @@ internal sealed class ScanSettings : CaptureSettings
     /// <summary>The rows of one statement. They are few enough that the throttle's pauses hardly delay a cursor.</summary>
     public int RangeRows => Math.Clamp(Math.Min(RowsPerSecond / RangesPerSecond, ChunkRows), 1, RangeRowsMax);
 
-    public IEnumerable<string> FilterFields => _transforms.FilterFieldsOfRows;
-
     /// <summary>Finds a table's entry in a section, also if it is written in another case.</summary>
     public static string? EntryOf(IReadOnlyDictionary<string, string> section, string table) => section.GetValueOrDefault(table)
         ?? section.FirstOrDefault(each => each.Key.Equals(table, StringComparison.OrdinalIgnoreCase)).Value;

@@ -62,7 +62,7 @@ internal sealed class ScanSource(ConnectorContext context, IReadOnlyDictionary<s
         }
     }
 
-    /// <summary>A table is known only by its name. Names in another case are refused as masks, because most databases ignore it.</summary>
+    /// <summary>A table is known only by its name.</summary>
     private sealed record ScanCapture : ChangeCapture
     {
         public ScanCapture(ConnectorContext context, ScanSettings settings, StateView offsets)

@@ -43,7 +43,7 @@ internal sealed class TableDescriber(ChangeCapture capture, ScanSettings setting
         };
         return new(relation, source, columns, Usable(cursor), Usable(range));
 
-        // A masked column is read even if it is not picked, because a mask that matches no column raises an alarm.
+        // A masked column is read even if it is not picked, because a mask that matches no column is refused.
         bool IsRead(ScanColumn column) => key.Contains(column.Name) || column.Name == cursor || settings.IsPublished(column.Name)
             || settings.SelectsBy(topic, column.Name) || settings.Masked.Contains(column.Name);
 
