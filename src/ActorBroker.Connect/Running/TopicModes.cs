@@ -1,5 +1,3 @@
-using ActorBroker.Messages;
-
 namespace ActorBroker.Connect.Running;
 
 /// <summary>What a topic's first record with a value is.</summary>
