@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Tests.Postgres;
 using MongoDB.Bson;
-using MongoDB.Driver;
 
 namespace ActorBroker.Connect.Tests.Stores;
 
