@@ -43,7 +43,15 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common, T
                       select new SinkTarget(partitions.Key, [.. partitions.Distinct()]);
         foreach (var target in targets.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
-            using var comparison = new RowComparison();
+            var round = 0;
+            var result = await RowComparison.SettleAsync(begin => CompareOnceAsync(target, begin, round++ > 0), context.KeysMax);
+            if (result.Different > 0 || target.Topics.Any(_existing.Contains)) yield return result;
+        }
+
+        async Task<VerifyResult> CompareOnceAsync(SinkTarget target, Func<RowComparison> begin, bool isRepeated)
+        {
+            if (isRepeated) await CatchUpAsync(ct);
+            using var comparison = begin();
             var result = new VerifyResult(describe(target.Name), $"topic {string.Join(", ", target.Topics)}")
             {
                 Error = target.Partitions.Intersect(current).Max(each => Offsets[SinkState.Stops[each]])
@@ -51,8 +59,7 @@ internal sealed class SinkTopics(VerifyContext context, CommonSettings common, T
                     ?? await read(target, comparison, ct),
             };
             foreach (var topic in target.Topics) comparison.SourceLostRecords |= await context.HasLostRecordsAsync(topic, ct);
-            if (result.Error is null) result = await comparison.CompareAsync(result, context, ct);
-            if (result.Different > 0 || target.Topics.Any(_existing.Contains)) yield return result;
+            return result.Error is null ? await comparison.CompareAsync(result, context, ct) : result;
         }
 
         bool IsMerged(string topic) => TopicModes.In(Offsets, topic) == TopicMode.MergedEvents;
