@@ -1,6 +1,4 @@
 using System.IO.Enumeration;
-using ActorBroker.Client;
-using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Connect.Running;
 
@@ -34,11 +32,12 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
 
     public bool StopsAtUnknownSchema { get; } = isSink && settings.Choice("unknown-schemas", "stop", "dead-letter") == "stop";
 
+    private SinkPatterns Patterns => field ??= new(_topics);
+
     public string WithoutSecrets(string text) => settings.WithoutSecrets(text);
 
     /// <summary>Whether a sink consumes a topic. It never consumes its own dead letter topic, which would loop.</summary>
-    public bool Reads(string topic) => topic != DeadLetterTopic
-        && (_topics.Contains(topic) || (!NeedsFullName(topic) && _topics.Any(pattern => Matches(pattern, topic))));
+    public bool Reads(string topic) => topic != DeadLetterTopic && Patterns.Includes(topic);
 
     /// <summary>Returns the alarm for configured names and patterns that match none of these topics; null if all match.</summary>
     public string? AlarmFor(IEnumerable<string> topics) =>
@@ -46,15 +45,10 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
         {
             [] => null,
             var missing when missing.FirstOrDefault(
-                pattern => pattern.Contains('*', StringComparison.Ordinal) && NeedsFullName(pattern)) is { } unmatchable =>
+                pattern => pattern.Contains('*', StringComparison.Ordinal) && SinkPatterns.NeedsFullName(pattern)) is { } unmatchable =>
                 $"{unmatchable} matches nothing: name retry, dead-letter and internal topics in full",
             var missing => $"there is no topic {string.Join(", ", missing)} yet",
         };
 
     private static bool Matches(string pattern, string topic) => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false);
-
-    /// <summary>Whether wildcards skip the topic: it is an internal, retry or dead letter topic, or tracks replayed dead letters.</summary>
-    private static bool NeedsFullName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
-        || DeadLetterAdmin.IsDeadLetterTopic(topic)
-        || topic.EndsWith("dead-letters" + InternalNames.ReplayedSuffix, StringComparison.Ordinal);
 }

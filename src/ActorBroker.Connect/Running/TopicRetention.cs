@@ -47,8 +47,8 @@ internal sealed class TopicRetention(BrokerAdmin admin)
     /// <param name="isTruncate">Within a run, only a truncate event turns it on again.</param>
     public ValueTask KeepRowsAsync(string topic, bool isCompactable, bool isTruncate, CancellationToken ct)
     {
-        var isSettled = _isCompactable.TryGetValue(topic, out var known) && (known == isCompactable || (isCompactable && !isTruncate));
-        return isSettled ? default : new(ConfigureAsync(topic, isCompactable, ct));
+        var isConfigured = _isCompactable.TryGetValue(topic, out var known) && (known == isCompactable || (isCompactable && !isTruncate));
+        return isConfigured ? default : new(ConfigureAsync(topic, isCompactable, ct));
     }
 
     private static bool HasDefault(Dictionary<string, ConfigEntry> configs) =>

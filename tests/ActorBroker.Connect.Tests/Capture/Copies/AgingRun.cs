@@ -25,11 +25,11 @@ internal sealed class AgingRun
     {
         await _tables.CreateAsync();
         await _tables.WriteAsync(20);
-        string[] pace = kind == "scan" ? ["interval=500ms"] : [];
+        string[] interval = kind == "scan" ? ["interval=500ms"] : [];
 
         // In the default encoding, MongoDB's dates and bytes reach a copy as text.
         string[] encoding = _tables.Allows("json") ? [] : [$"encoding={CdcModel.EncodingOf(_seed)}"];
-        await _operator.PutAsync(new(Name, kind, ConnectHarness.Settings([.. pace, .. encoding])), _tables.SourceSettings);
+        await _operator.PutAsync(new(Name, kind, ConnectHarness.Settings([.. interval, .. encoding])), _tables.SourceSettings);
         await _operator.PutAsync(
             new(_operator.SinkName, _servers.SinkKind, ConnectHarness.Settings($"topics={Name}.*")), _tables.SinkSettings);
         await ExpectEqualAsync("the first copy");
