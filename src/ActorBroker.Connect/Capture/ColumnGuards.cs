@@ -6,6 +6,9 @@ namespace ActorBroker.Connect.Capture;
 /// <summary>Keeps a database source from publishing what <c>mask</c>, <c>pick</c> and <c>filter</c> are meant to hide.</summary>
 internal sealed class ColumnGuards(ChangeCapture capture)
 {
+    /// <summary>Whether a mask or a filter can name something inside a value of the type.</summary>
+    public static bool HasMembers(DataType type) => type.Item is { } item ? HasMembers(item) : type.Kind is DataKind.Json or DataKind.Row;
+
     /// <summary>Applies changed settings. The catalog answers the <see cref="NameCheck"/> before the first row, unless only the rows can
     /// show some of their fields.</summary>
     /// <param name="tables">All selected ones, from the catalog, which can be ahead of the published records.</param>
@@ -34,8 +37,6 @@ internal sealed class ColumnGuards(ChangeCapture capture)
     /// <summary>A table without columns could not be read.</summary>
     private static bool ShowsAllFields(SourceTable table) =>
         !table.IsOutbox && table.Columns is not [] && !table.Columns.Any(column => HasMembers(column.Type.Data));
-
-    private static bool HasMembers(DataType type) => type.Item is { } item ? HasMembers(item) : type.Kind is DataKind.Json or DataKind.Row;
 
     private NameCheck Match(IReadOnlyList<SourceTable> tables)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Text;
+using ActorBroker.Connect.Capture;
 
 namespace ActorBroker.Connect.Scan;
 
@@ -39,6 +40,7 @@ internal sealed class RowHasher
                 .Select(each => $"{each.Number} {each.Shape} {rules.Masked.Contains(each.Name)} {rules.Renamed(each.Name)}"),
             settings.Filter ?? "", settings.RoutePatternOf(topic), $"{settings.OmitsEnvelope}",
             .. rules.Flattens ? [.. rules.Picked, "", .. rules.Masked, .. rules.Renames.Select(each => $"{each}").Order()] : (string[])[],
+            .. rules.Masked.Where(_ => _hashed.Any(each => ColumnGuards.HasMembers(columns[each.Place].Type.Data))),
         ];
         _seed = (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(string.Join('\n', definition)));
     }

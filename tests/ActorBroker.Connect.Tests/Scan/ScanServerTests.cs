@@ -189,6 +189,20 @@ public sealed class ScanServerTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    public async Task A_new_mask_for_a_member_of_a_JSON_column_publishes_the_rows_again()
+    {
+        await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Postgres, _harness.Folder);
+        await database.RunAsync("CREATE TABLE docs (id int PRIMARY KEY, doc jsonb)", """INSERT INTO docs VALUES (1, '{"pin":7}')""");
+        (await _scan.TryCreateAsync(database.From, "tables=docs")).Ok();
+        await _scan.ScanAsync("docs");
+
+        await _scan.SetAsync("mask=pin");
+        await _scan.ScanAsync("docs");
+
+        Assert.Contains("***", (await _scan.EventsAsync("docs"))[^1], StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     public async Task A_key_that_its_column_can_no_longer_hold_is_deleted_by_a_second_scan()
     {
         await using var database = await ScanDatabase.CreateAsync(ScanDatabase.Postgres, _harness.Folder);
