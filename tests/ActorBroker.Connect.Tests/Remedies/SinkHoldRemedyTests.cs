@@ -1,4 +1,3 @@
-using ActorBroker.Cli.Tests.Remedies;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;

@@ -11,7 +11,7 @@ namespace ActorBroker.Connect.Tests.Running;
 
 /// <summary>Retention and compaction wait for sinks. The node has its default settings, and only its clock moves.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class SinkHoldTests : IAsyncLifetime
+public sealed class SinkHoldTests : IAsyncLifetime, IDisposable
 {
     private const string Row = """{"n":1}""";
 
@@ -32,11 +32,9 @@ public sealed class SinkHoldTests : IAsyncLifetime
     public async Task InitializeAsync() =>
         _harness = await ConnectHarness.StartAsync(broker: new() { Clock = _clock, DataFolder = _data.Path });
 
-    public async Task DisposeAsync()
-    {
-        await _harness.DisposeAsync();
-        _data.Dispose();
-    }
+    public async Task DisposeAsync() => await _harness.DisposeAsync();
+
+    public void Dispose() => _data.Dispose();
 
     [Theory]
     [InlineData(Outage.Paused, 8)]
