@@ -217,11 +217,19 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         snapshots.Apply(change, shape);
         if (change.After?.Contains(Change.Unchanged) == true)
         {
-            // Compaction removes the earlier records that have these values.
+            // A value that is queried can be newer than the rest of the row, so a row that awaits its first snapshot is left to that.
+            bool? isUnread = NeedsAllValues(change) ? null
+                : _progress[change.Table] is { IsDone: false, IsRepeated: false } ? await snapshots.WillEmitAsync(change, ct)
+                : false;
+            if (isUnread == true) return;
             await _visibility.WaitAsync(Transaction, ct);
-            await _toast.CompleteAsync(change, ct);
+            await (isUnread is null ? _toast.CompleteAsync(change, ct) : _toast.CompleteIfLatestAsync(change, ct));
         }
 
         if (!snapshots.TryTake(change)) capture.Add(change);
     }
+
+    /// <summary>Whether no earlier record supplies the TOAST values. A row has none if it changed its key or entered a row filter. A filter
+    /// or route may need the values too, or give the row a new topic.</summary>
+    private bool NeedsAllValues(in Change change) => change.Operation == "c" || capture.Moves.CanMove(change.Table);
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Capture;
+using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 
@@ -25,6 +26,26 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
     public void NoteWriter(SourceTable table, uint transaction) => _turns.Find(table)?.Writers?.Add(transaction);
 
     public void Apply(in Change change, string shape) => _chunk?.Apply(change, shape);
+
+    /// <summary>Whether the snapshot has yet to emit the row of an update that was applied, in this state or a later one.</summary>
+    /// <returns>Null if that is unknown, because the key is no longer the same.</returns>
+    public async Task<bool?> WillEmitAsync(Change update, CancellationToken ct)
+    {
+        var table = update.Table;
+        if (table.KeyOf(update.After!) is not { } key) return null;
+        try
+        {
+            if (capture.Progress[table].After is { } emitted && !await FollowsAsync(emitted)) return false;
+            return _chunk is null || await _chunk.WillEmitAsync(update, FollowsAsync) != false;
+        }
+        catch (PostgresException retyped) when (retyped.SqlState is ['2', '2', ..] or ['4', '2', ..])
+        {
+            return null;
+        }
+
+        async Task<bool> FollowsAsync(string[] other) =>
+            await _database.QueryAsync($"SELECT WHERE {table.KeyLiteral(key)} > {table.KeyLiteral(other)}", ct) is [_];
+    }
 
     /// <returns>False if the change is to be published now.</returns>
     public bool TryTake(in Change change) => _keyless?.TryTake(change) == true;

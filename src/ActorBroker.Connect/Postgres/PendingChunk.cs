@@ -37,6 +37,15 @@ internal sealed class PendingChunk(CaptureContext capture, Chunk chunk, Snapshot
         }
     }
 
+    /// <summary>Whether this chunk or a later one has the row of an update that was applied. If not, the row was inserted since.</summary>
+    /// <param name="followsAsync">Compares the row's key with another.</param>
+    /// <returns>Null if the chunk is of another table, or will not be emitted.</returns>
+    public async Task<bool?> WillEmitAsync(Change update, Func<string[], Task<bool>> followsAsync)
+    {
+        if (update.Table.Id != _table.Id || _isVoid || !ReferenceEquals(capture.Progress[_table], at)) return null;
+        return _places!.ContainsKey(IdOf(update.After!)) || (_next.After is { } last && await followsAsync(last));
+    }
+
     /// <summary>Must be called between transactions, once the chunk is due.</summary>
     public async Task EmitAsync(CancellationToken ct)
     {

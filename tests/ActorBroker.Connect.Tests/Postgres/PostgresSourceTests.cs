@@ -87,11 +87,22 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync("UPDATE items SET n = 1 WHERE id = 8; UPDATE items SET n = 1 WHERE id = 10");
 
         Assert.Equal(
-            [
-                " u key {id:8} {id:8,n:1,body:LARGE}", " u key {id:10} {id:10,n:1,body:LARGE}", " r   {id:10,n:1,body:LARGE}",
-                " r   {id:11,n:0,body:LARGE}",
-            ],
-            (await ReadAsync(database, positions, 4, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
+            [" u key {id:8} {id:8,n:1,body:LARGE}", " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}"],
+            (await ReadAsync(database, positions, 3, "tables=items", "chunk-rows=2")).Select(value => Summarize("", value)));
+    }
+
+    [SkippableFact]
+    public async Task Only_a_rows_latest_update_gets_its_large_values_so_that_no_record_mixes_two_versions()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1, 0, '{Large}'), (2, 0, '{Large}')");
+        Dictionary<string, string> positions = [];
+        await ReadAsync(database, positions, 2, "tables=items");
+
+        await database.RunAsync("UPDATE items SET n = 1; UPDATE items SET n = 2, body = 'new' WHERE id = 1");
+
+        Assert.Equal(
+            [" u key {id:1} {id:1,n:1,_unchanged:[body]}", " u key {id:2} {id:2,n:1,body:LARGE}", " u key {id:1} {id:1,n:2,body:new}"],
+            (await ReadAsync(database, positions, 3, "tables=items")).Select(value => Summarize("", value)));
     }
 
     [SkippableFact]
