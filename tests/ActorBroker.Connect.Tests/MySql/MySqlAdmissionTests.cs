@@ -80,7 +80,7 @@ public sealed class MySqlAdmissionTests(MySqlServers servers, SharedHarness shar
 
         var confirmation = HiddenColumnScenarios.ConfirmationIn(await capture.User.ExpectAsync($"{table} may have been altered"));
         await capture.RunAsync("INSERT INTO other VALUES (1)");
-        await capture.ChangesAsync("other", resets ? 2 : 1);
+        await capture.ChangesAsync("other", 1);
         await capture.User.RunAsync("restart", "--set", change == TableSwap ? "mask=pin,body" : "mask=pin,note", "--set", confirmation);
         await capture.User.ExpectEqualAsync(1, 1, 1);
         Assert.DoesNotMatch("secret", string.Concat(await capture.ChangesAsync(table, 3)));
