@@ -7,7 +7,10 @@ namespace ActorBroker.Client.Connectors;
 /// names, before it stores anything.</remarks>
 internal static partial class LiteralSecrets
 {
-    private const string Words = "password|passwd|passphrase|pwd|psw|secret|(secret|api|account|private|subscription)[-_. ]?key";
+    /// <summary>Also misspelled: a driver refuses such a keyword only after the setting is stored.</summary>
+    private const string Password = "pass?w[or]{0,2}d|pass[or]{2}d|passphrase|pwd|psw";
+
+    private const string Words = $"{Password}|secret|(secret|api|account|private|subscription)[-_. ]?key";
 
     /// <summary>Not a token for paging.</summary>
     private const string Token = @"((?<![\w-])|(access|api|auth|bearer|private|refresh|security|session)[-_. ]?)token";

@@ -11,6 +11,8 @@ public sealed class StoredSecretTests
 
     [Theory]
     [InlineData(true, "Host=db;Password=pw")]
+    [InlineData(true, "Host=db;Pasword=pw")]
+    [InlineData(true, "Host=db;Passwrod=pw")]
     [InlineData(true, "mongodb://me:p%40w@a:1,b:2/shop")]
     [InlineData(true, "https://me:p/w@search:9200")]
     [InlineData(true, "redis://:pw@cache")]
