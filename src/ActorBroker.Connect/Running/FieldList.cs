@@ -27,7 +27,20 @@ internal sealed class FieldList : IReadOnlyList<string>
 
     public string this[int index] => _names[index];
 
-    public static FieldList Masked(ConnectorSettings settings) => new(settings.List("mask"), StringComparer.OrdinalIgnoreCase);
+    /// <exception cref="ConnectorException">An optional entry looks like a path. It would hide nothing, and hold nothing back.</exception>
+    public static FieldList Masked(ConnectorSettings settings)
+    {
+        var masked = new FieldList(settings.List("mask"), StringComparer.OrdinalIgnoreCase);
+        foreach (var entry in masked.Except(masked.Required))
+        {
+            if (entry.Split('.') is not [_, .., var name] || masked.Contains(name)) continue;
+            throw new ConnectorException(
+                $"the setting mask names {entry}, but takes names instead of paths, and hides them at any depth: "
+                + $"add {name} to the setting mask");
+        }
+
+        return masked;
+    }
 
     public static FieldList Picked(ConnectorSettings settings) => new(settings.List("pick"), StringComparer.Ordinal);
 

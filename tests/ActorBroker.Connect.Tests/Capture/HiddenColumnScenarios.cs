@@ -70,15 +70,16 @@ public static class HiddenColumnScenarios
     {
         var user = new RemedyDriver(harness, connector);
         Assert.Contains("mask names pin, but the fields are", (await user.TryAsync("restart", "--set", "mask=pin")).FailedWith(1).Error);
-        await user.RunAsync("restart", "--set", "mask=cards.pin?");
+        foreach (var path in (string[])["cards.pin", $"{schema}.cards.pin"])
+        {
+            Assert.Matches("add pin to the setting mask", (await user.TryAsync("restart", "--set", $"mask={path}?")).FailedWith(1).Error);
+        }
+
+        await user.RunAsync("restart", "--set", "mask=code?", "--set", "rename.pin=code");
 
         await run(Cards);
 
-        foreach (var entry in (string[])["cards.pin", $"{schema}.cards.pin", "code"])
-        {
-            await user.RunAsync("restart", "--set", $"mask={entry}?", "--set", "rename.pin=code");
-            Assert.Matches("add pin to the setting mask", await user.ExpectAsync($"names {entry}, which does not hide"));
-        }
+        Assert.Matches("add pin to the setting mask", await user.ExpectAsync("names code, which does not hide"));
 
         await user.RunAsync("restart", "--set", "mask=code?,PIN");
         await user.ExpectEqualAsync(1, 1);

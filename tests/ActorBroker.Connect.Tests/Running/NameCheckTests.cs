@@ -32,6 +32,19 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
     }
 
     [Fact]
+    public async Task An_optional_path_is_refused_because_it_would_hide_nothing()
+    {
+        await File.WriteAllTextAsync(Path.Combine(Harness.Folder, "paths.jsonl"), """{"user":{"phone":"555"}}""" + "\n");
+        await Harness.CreateAsync("paths", "files", "from=paths.jsonl", "topic=paths", "mask=user.phone?");
+        await using var user = new RemedyDriver(Harness, "paths");
+
+        await user.ExpectAsync("add phone to the setting mask");
+        await user.RunAsync("restart", "--set", "mask=user.phone?,phone");
+
+        Assert.Equal("""{"user":{"phone":"***"}}""", Assert.Single(await Harness.ReadAsync("paths", 1)).Value);
+    }
+
+    [Fact]
     public async Task A_field_that_may_be_absent_is_masked_when_it_comes_and_one_that_has_matched_stays_known()
     {
         var file = Path.Combine(Harness.Folder, "users.jsonl");
