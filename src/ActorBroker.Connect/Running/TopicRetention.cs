@@ -22,7 +22,7 @@ internal sealed class TopicRetention(BrokerAdmin admin)
     public static bool IsCompactedBySource(IReadOnlyDictionary<string, string> configs) =>
         configs.GetValueOrDefault(Policy) == Compacted && configs[Time] == Unlimited && NumberOf(configs[Lag]) >= LagMsMin;
 
-    /// <summary>Whether the topic exists, and nobody has chosen how long it keeps records.</summary>
+    /// <summary>Whether the topic exists, and has no retention or cleanup policy of its own.</summary>
     public async Task<bool> HasDefaultAsync(string topic, CancellationToken ct) =>
         await admin.FindTopicAsync(topic, ct) is not null && HasDefault(await DescribeAsync(topic, ct));
 
