@@ -1,5 +1,3 @@
-using System.IO.Enumeration;
-
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The settings that the framework reads for every connector.</summary>
@@ -41,7 +39,7 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
 
     /// <summary>Returns the alarm for configured names and patterns that match none of these topics; null if all match.</summary>
     public string? AlarmFor(IEnumerable<string> topics) =>
-        _topics.Where(pattern => !topics.Any(topic => Matches(pattern, topic))).ToArray() switch
+        _topics.Where(pattern => !topics.Any(topic => SinkPatterns.Matches(pattern, topic))).ToArray() switch
         {
             [] => null,
             var missing when missing.FirstOrDefault(
@@ -49,6 +47,4 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
                 $"{unmatchable} matches nothing: name retry, dead-letter and internal topics in full",
             var missing => $"there is no topic {string.Join(", ", missing)} yet",
         };
-
-    private static bool Matches(string pattern, string topic) => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false);
 }

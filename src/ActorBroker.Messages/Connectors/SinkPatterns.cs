@@ -16,8 +16,10 @@ internal sealed class SinkPatterns(IReadOnlyList<string> patterns)
             ? new(text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             : null;
 
-    public bool Includes(string topic) => patterns.Contains(topic)
-        || (!NeedsFullName(topic) && patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false)));
+    public static bool Matches(string pattern, string topic) => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false);
+
+    public bool Includes(string topic) =>
+        patterns.Contains(topic) || (!NeedsFullName(topic) && patterns.Any(pattern => Matches(pattern, topic)));
 
     /// <summary>Whether wildcards skip the topic: it is an internal, retry or dead letter topic, or tracks replayed dead letters.</summary>
     public static bool NeedsFullName(string topic) => InternalNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
