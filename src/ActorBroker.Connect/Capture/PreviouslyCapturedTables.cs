@@ -23,7 +23,7 @@ internal static class PreviouslyCapturedTables
             // A topic may have been restored without its records, which its sinks still have.
             var hadRows = Array.Exists(found, name => capture.Progress[WrittenTopics.Inherited[prefix + name]]);
             if (found is []) continue;
-            if (hadRows || await WrittenTopics.HasRecordsAsync(context.Client.Admin, topic, ct)) names.AddRange(found);
+            if (hadRows || await context.Client.Admin.HasHadRecordsAsync(topic.Name, ct)) names.AddRange(found);
         }
 
         return names;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Running;
 
@@ -10,7 +9,9 @@ namespace ActorBroker.Connect.Running;
 /// every change for as long as they would in any other topic.</remarks>
 internal sealed class TopicRetention(BrokerAdmin admin)
 {
-    private const string Policy = "cleanup.policy", Time = "retention.ms", Size = "retention.bytes", Lag = "min.compaction.lag.ms";
+    public const string Policy = "cleanup.policy";
+
+    private const string Time = "retention.ms", Size = "retention.bytes", Lag = "min.compaction.lag.ms";
     private const string Unlimited = "-1";
 
     /// <summary>With <c>delete</c>, so that a retention that the user sets later applies.</summary>
@@ -26,12 +27,7 @@ internal sealed class TopicRetention(BrokerAdmin admin)
     public async Task<bool> HasDefaultAsync(string topic, CancellationToken ct) =>
         await admin.FindTopicAsync(topic, ct) is not null && HasDefault(await DescribeAsync(topic, ct));
 
-    public async Task<bool> HasLostRecordsAsync(string topic, CancellationToken ct)
-    {
-        if (await admin.FindTopicAsync(topic, ct) is not { } found) return false;
-        TopicPartition[] partitions = [.. found.Partitions.Select(each => new TopicPartition(topic, each.Number))];
-        return (await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct)).Any(start => start.Value.Offset.Value > 0);
-    }
+    public Task<bool> HasLostRecordsAsync(string topic, CancellationToken ct) => admin.HasLostRecordsAsync(topic, ct);
 
     public async Task KeepDeadLettersAsync(string topic, CancellationToken ct)
     {
@@ -42,7 +38,7 @@ internal sealed class TopicRetention(BrokerAdmin admin)
     public async Task StopExpiryAsync(string topic, CancellationToken ct) =>
         await admin.AlterConfigsAsync(topic, ForRows(await DescribeAsync(topic, ct)), ct: ct);
 
-    /// <summary>Call it before each change event is written.</summary>
+    /// <summary>Call it before each row or change event is written.</summary>
     /// <param name="isCompactable">Whether a record replaces the earlier ones with its key. If not, compaction ends.</param>
     /// <param name="isTruncate">Within a run, only a truncate event turns it on again.</param>
     public ValueTask KeepRowsAsync(string topic, bool isCompactable, bool isTruncate, CancellationToken ct)

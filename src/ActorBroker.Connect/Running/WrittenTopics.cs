@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Running;
 
@@ -28,14 +27,6 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
 
     public string Connector => connector;
 
-    /// <summary>Whether the topic has, or ever had, a record.</summary>
-    public static async Task<bool> HasRecordsAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct)
-    {
-        var ends = await admin.OffsetsAsync(
-            [.. topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))], OffsetSpec.ConfirmedLatest, ct: ct);
-        return ends.Any(end => end.Value.Offset.Value > 0);
-    }
-
     /// <summary>A truncate event would also remove the rows that other connectors have put into the same topic.</summary>
     /// <returns>Null if there are none; otherwise the description of the loss.</returns>
     public string? ProblemWithTruncating(StateView all, string topic, string target)
@@ -57,7 +48,7 @@ internal sealed class WrittenTopics(BrokerClient client, ConnectorCatalog catalo
         foreach (var topic in await client.Admin.ListTopicsAsync(ct: ct))
         {
             var isCandidate = topic.Name.StartsWith($"{connector}.", StringComparison.Ordinal) && !recorded.Contains(topic.Name);
-            if (isCandidate && await HasRecordsAsync(client.Admin, topic, ct)) found.Add(topic.Name);
+            if (isCandidate && await client.Admin.HasHadRecordsAsync(topic.Name, ct)) found.Add(topic.Name);
         }
 
         return found;

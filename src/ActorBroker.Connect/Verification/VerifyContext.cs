@@ -76,8 +76,7 @@ internal sealed record VerifyContext(WorkerContext Worker, ConnectorDescription 
         OffsetsAsync(topic, OffsetSpec.ConfirmedLatest, ct);
 
     /// <summary>Whether retention or DeleteRecords has removed the first records of a topic.</summary>
-    public async Task<bool> HasLostRecordsAsync(string topic, CancellationToken ct) =>
-        (await OffsetsAsync(topic, OffsetSpec.Earliest, ct)).Values.Any(start => start > 0);
+    public Task<bool> HasLostRecordsAsync(string topic, CancellationToken ct) => Client.Admin.HasLostRecordsAsync(topic, ct);
 
     /// <summary>Reads committed records. A partition without a start is read from its first record.</summary>
     public async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(
