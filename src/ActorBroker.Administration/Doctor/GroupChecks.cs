@@ -125,11 +125,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         List<Finding> findings = [];
         foreach (var topic in (await admin.ListDeadLetterTopicsAsync(ct)).Where(topic => topic.Count > 0))
         {
-            var remedy = await admin.HasDatabaseChangesAsync(topic.Name, ct)
-                ? "these are changes of a database, so do not replay them. Fix the cause, read their table again with `connect snapshot`, "
-                    + $"and run `topics delete {topic.Name}`"
-                : $"fix the cause, and run `dead-letters replay {topic.Name} --all`. Unless they are a group's, name their source "
-                    + "topic with --to";
+            var remedy = await RemedyForDeadLettersAsync(topic.Name);
             findings.Add(new(
                 ConsumerDefinitions.DeadLetters, topic.Name,
                 $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{MessageFormat.Count(topic.Count, "dead letter")} not yet replayed",
@@ -137,6 +133,19 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
         }
 
         return findings;
+    }
+
+    private async Task<string> RemedyForDeadLettersAsync(string topic)
+    {
+        if (await admin.HasDatabaseChangesAsync(topic, ct))
+        {
+            return "these are changes of a database, so do not replay them. Fix the cause, read their table again with `connect snapshot`, "
+                + $"and run `topics delete {topic}`";
+        }
+
+        return await admin.ReadDeadLettersAsync(topic, ct: ct).FirstOrDefaultAsync(ct) is { IsInputOfSource: true }
+            ? $"these are a source's input, so give it the corrected input instead of replaying them, and run `topics delete {topic}`"
+            : $"fix the cause, and run `dead-letters replay {topic} --all`. Unless they are a group's, name their source topic with --to";
     }
 
     /// <summary>A reset keeps each offset within its log, so a shift by 0 changes only those that are outside.</summary>

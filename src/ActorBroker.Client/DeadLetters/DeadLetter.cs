@@ -45,6 +45,9 @@ public sealed record DeadLetter(
     /// <summary>Whether it only refers to the original record, without a copy.</summary>
     internal bool IsReference { get; init; }
 
+    /// <summary>Whether it is a source's input, such as a line of a file, and so comes from no topic.</summary>
+    internal bool IsInputOfSource => this is { Origin: not null, Source: null, Group: null };
+
     /// <summary>Whether it has the headers that the broker adds for a share group.</summary>
     internal bool IsOfShareGroup { get; init; }
 

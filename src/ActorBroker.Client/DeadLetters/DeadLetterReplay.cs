@@ -64,7 +64,8 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         var failure = $"Dead letter {letter.Id} has no copy of its record {letter.Origin}";
         if (letter.Source is not { } source || source.Topic != target.Name)
         {
-            throw new BrokerException(SessionError.InvalidRequest, $"{failure}: replay it to that topic, not to {target.Name}.");
+            var remedy = letter.IsInputOfSource ? "correct it there" : $"replay it to that topic, not to {target.Name}";
+            throw new BrokerException(SessionError.InvalidRequest, $"{failure}: {remedy}.");
         }
 
         var batches = new PartitionBatches(admin, source.TopicPartition);

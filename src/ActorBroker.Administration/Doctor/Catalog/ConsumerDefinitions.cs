@@ -63,7 +63,7 @@ internal static class ConsumerDefinitions
         `actorbroker dead-letters list TOPIC --by-reason` shows why. Fix that, and run `actorbroker dead-letters replay TOPIC --all`.
         Unless the records are a consumer group's, name their source topic with `--to`.
         Do not replay the changes of a database, which would undo later ones: read their table again with `actorbroker connect snapshot
-        NAME TABLE`, and delete the dead-letter topic.
+        NAME TABLE`, and delete the dead-letter topic. Give a file or HTTP source the corrected input instead.
         """);
 
     public static readonly CheckDefinition LongTransaction = new(
