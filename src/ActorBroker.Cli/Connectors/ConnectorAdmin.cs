@@ -22,6 +22,9 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         "--set", "A connector setting; an empty value removes it.", "NAME=VALUE");
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a connector gets to show that its first records have the fields that its settings name.</summary>
+    private static readonly TimeSpan FirstRecordsWait = TimeSpan.FromSeconds(3);
+
     public ConnectorCatalog Catalog => catalog;
 
     public static async Task<ConnectorAdmin> OpenAsync(CommandContext context) =>
@@ -43,7 +46,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             if (old.Kind != connector.Kind) throw new CliException($"{old} cannot change its kind: delete it first");
             await ChangeAsync(connector with { Lineage = old.Lineage });
         }
-        else if (await PutAsync(await WithSettingsAsync(connector, null)) is (var stored, { } error))
+        else if (await PutAsync(await WithSettingsAsync(connector, null), null) is (var stored, { } error))
         {
             try
             {
@@ -68,7 +71,7 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         var before = await catalog.ReadStateAsync(old, ct: context.Cancellation);
         connector = await WithSettingsAsync(connector, old);
         if (accepted is not null) await EndLossesAsync(connector, old, accepted.Keys);
-        var (stored, error) = await PutAsync(connector);
+        var (stored, error) = await PutAsync(connector, old);
         var isUndone = error is not null && (stored.Lineage != old.Lineage
             ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
@@ -160,11 +163,18 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
     }
 
     /// <returns>The stored description, and the error if the connector fails. Success is printed.</returns>
-    private async Task<(ConnectorDescription Stored, string? Error)> PutAsync(ConnectorDescription connector)
+    private async Task<(ConnectorDescription Stored, string? Error)> PutAsync(ConnectorDescription connector, ConnectorDescription? old)
     {
         var stored = await catalog.PutAsync(connector, context.Cancellation);
         ConnectorStatus? status = null;
         await WaitAsync(async () => (status = await StatusAsync(stored)) is { State: not ConnectorState.Starting });
+        if (status is { State: ConnectorState.Running } && NameCheck.Settings.Any(IsNew))
+        {
+            await WaitAsync(
+                async () => (status = await StatusAsync(stored) ?? status) is not { State: ConnectorState.Running, Records: 0 },
+                FirstRecordsWait);
+        }
+
         if (status is null)
         {
             throw new CliException(
@@ -179,6 +189,8 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
             ConnectStatusCommand.ToJson(stored, status));
         await context.Output.FlushAsync(context.Cancellation);
         return (stored, null);
+
+        bool IsNew(string name) => stored.Settings.TryGetValue(name, out var value) && value != old?.Settings.GetValueOrDefault(name);
     }
 
     /// <summary>A file source runs without its file, and a sink without its topics. Their first lag measurement, which comes a moment
@@ -193,11 +205,11 @@ internal sealed class ConnectorAdmin(CommandContext context, ConnectorCatalog ca
         if (status?.Lag?.Alarm is { } alarm) context.Io.Error.WriteLine($"warning: {alarm}");
     }
 
-    private async Task WaitAsync(Func<Task<bool>> isOver)
+    private async Task WaitAsync(Func<Task<bool>> isOver, TimeSpan? limit = null)
     {
         var clock = context.Io.Clock;
         for (var startedAt = clock.GetTimestamp();
-            !await isOver() && clock.GetElapsedTime(startedAt) < context.Admin.Options.RequestTimeout;)
+            !await isOver() && clock.GetElapsedTime(startedAt) < (limit ?? context.Admin.Options.RequestTimeout);)
         {
             await Task.Delay(PollInterval, clock, context.Cancellation);
         }

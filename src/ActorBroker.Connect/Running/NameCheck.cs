@@ -6,6 +6,9 @@ namespace ActorBroker.Connect.Running;
 /// names have matched, no record is looked at.</remarks>
 internal sealed class NameCheck
 {
+    /// <summary>Those whose names are checked.</summary>
+    public static readonly string[] Settings = ["mask", "pick", RecordFilter.Setting];
+
     private const int ListedMax = 40, NameLengthMax = 60;
     private static readonly StateFormat<bool> Found = new(text => text == "found", isFound => isFound ? "found" : null);
     private static readonly StateFamily<bool> Masks = SourceResources.Lasting.Within("mask ", Found),
