@@ -8,6 +8,9 @@ internal sealed class RowTopic(ConnectorSettings settings)
     private readonly string _topic = settings.Text("topic", "where the records go");
     private readonly IReadOnlyList<string> _key = settings.List("key");
 
+    /// <inheritdoc cref="SourceConnector.KeyedTopic"/>
+    public string? NameIfKeyed => _key.Count > 0 ? _topic : null;
+
     /// <param name="row">The fields of the value; null if it has none.</param>
     /// <returns>Why the record was rejected; null if it was added.</returns>
     public string? Add(SourceBatch batch, byte[] value, JsonObject? row)

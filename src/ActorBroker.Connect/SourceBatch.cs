@@ -29,6 +29,9 @@ public sealed class SourceBatch
     /// <summary>One for each of <see cref="Records"/>.</summary>
     internal List<RecordDetails> Details { get; } = [];
 
+    /// <summary>The fields of each file that is a table, and has records in the batch.</summary>
+    internal List<(string File, IEnumerable<Running.RowField> Fields)> FieldsOfFiles { get; } = [];
+
     /// <summary>Records for the source's <see cref="SourceConnector.StateTopic"/>. They skip transforms, and are not counted.</summary>
     internal List<ProducerRecord<byte[], byte[]>> StateRecords { get; } = [];
 

@@ -15,6 +15,9 @@ public abstract class SourceConnector : Connector
     /// <summary>Whether the source copies tables, and has <see cref="KnownLosses"/> among its offsets.</summary>
     internal bool StoresLosses => DeletesMovedRows;
 
+    /// <summary>The topic of a source whose records are all rows with a key, although they are no change events.</summary>
+    internal virtual string? KeyedTopic => null;
+
     /// <summary>Whether the source's offsets include its <see cref="SourceResources"/>.</summary>
     internal virtual bool CreatesResources => false;
 

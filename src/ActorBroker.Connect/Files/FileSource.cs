@@ -14,6 +14,8 @@ internal sealed class FileSource(ConnectorContext context) : BuiltInSource
     private readonly TimeSpan _interval = context.Settings.Duration(
         "interval", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
 
+    internal override string? KeyedTopic => _reader.KeyedTopic;
+
     protected override async IAsyncEnumerable<SourceBatch> ReadAsync(StateView positions, [EnumeratorCancellation] CancellationToken ct)
     {
         var checkpoints = CheckpointsOf(positions);

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Text;
 
 namespace ActorBroker.Connect.Files;
@@ -20,6 +22,9 @@ internal sealed class LineReader(ConnectorSettings settings)
             : TextOptions.ParseSeparator(text) ?? throw settings.Wrong("separator", TextOptions.SeparatorRule),
     };
 
+    /// <inheritdoc cref="SourceConnector.KeyedTopic"/>
+    public string? KeyedTopic => _topic.NameIfKeyed;
+
     /// <param name="finalLength">The length at which the last line ends even without a line break; null if the line may still grow.</param>
     /// <param name="isIdle">Whether the file has not changed for a while.</param>
     /// <returns>The checkpoint after the added records; null if the file no longer matches the given checkpoint.</returns>
@@ -39,6 +44,11 @@ internal sealed class LineReader(ConnectorSettings settings)
 
             // Checked last: the file may have been truncated while it was read.
             if (!checkpoint.Matches(file)) return null;
+            if (SampleRowsOf(piece, layout, beginsFile: from == layout.First) is [_, ..] sample)
+            {
+                batch.FieldsOfFiles.Add((path, sample.SelectMany(RowField.AllIn)));
+            }
+
             foreach (var record in piece.Records)
             {
                 var problem = record.Problem ?? _topic.Add(batch, record.Value, record.Row);
@@ -51,6 +61,14 @@ internal sealed class LineReader(ConnectorSettings settings)
         {
             throw new ConnectorException($"{path} {cause.Message}", cause);
         }
+    }
+
+    /// <summary>The rows that show a table's fields. A log of JSON events is no table: its first lines say little about the rest.</summary>
+    private List<JsonObject> SampleRowsOf(TextRecords piece, TextLayout layout, bool beginsFile)
+    {
+        var rows = piece.Records.Select(record => record.Row).OfType<JsonObject>();
+        if (layout.Table is not null) return [.. rows.Take(1)];
+        return beginsFile && KeyedTopic is not null ? [.. rows] : [];
     }
 
     private TextLayout? LayoutOf(OpenFile file, FileCheckpoint checkpoint, long? finalLength, bool isIdle)

@@ -38,6 +38,8 @@ internal sealed class PollSource(ConnectorContext context) : BuiltInSource
     private readonly TimeSpan _interval = context.Settings.Duration(
         "interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
 
+    internal override string? KeyedTopic => _topic.NameIfKeyed;
+
     private PageLinks Links => field ??= new(_http.Address);
 
     private string OverLimit =>

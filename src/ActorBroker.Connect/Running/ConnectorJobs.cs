@@ -143,8 +143,10 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     {
         var admin = workerContext.Client.Admin;
         var written = new WrittenTopics(workerContext.Client, workerContext.Catalog, description.Name);
+        var tables = new TopicTables(admin, common.Tables);
+        var rows = new KeyedRowTopics(admin, transactions.Retention, tables, tracksKeys: common.Transforms.MovesRows);
         var run = new SourceRun(
-            source, common.Transforms, transactions, _resources, new(admin, common.Tables), new(admin), written, common.DeadLetterTopic);
+            source, common.Transforms, transactions, _resources, tables, new(admin), rows, written, common.DeadLetterTopic);
         return StopOf(common).RunAsync(run, transactions, ct);
     }
 

@@ -27,6 +27,9 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <summary>Those of the batch's topics that hold events.</summary>
     private readonly Dictionary<string, TopicMode> _events = [];
 
+    /// <summary>Whether each topic holds rows by its own settings. Asked only if a row can leave its target.</summary>
+    private readonly Dictionary<string, bool> _isRowTopic = [];
+
     /// <summary>Caches unknown schema IDs for one batch, to avoid a registry request per record.</summary>
     private readonly Dictionary<int, UnknownSchemaException> _unknown = [];
 
@@ -57,7 +60,10 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         _events.Clear();
         foreach (var topic in Modes is null ? [] : records.Select(record => record.Topic).Distinct())
         {
-            if (await DecideModeAsync(topic, records, batch.State, ct) is { IsOfEvents: true } mode) _events[topic] = mode;
+            var mode = await DecideModeAsync(topic, records, batch.State, ct);
+            if (mode.IsOfEvents) _events[topic] = mode;
+            if (mode != TopicMode.Rows || !common.Transforms.MovesRows || _isRowTopic.ContainsKey(topic)) continue;
+            _isRowTopic[topic] = await Modes!.HoldsRowsAsync(topic, common, ct);
         }
 
         var accepted = new List<Record>(records.Count);
@@ -125,6 +131,7 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
             TypedKey = key,
             TypedValue = value,
             IsRow = isRow && transforms.MovesRows,
+            IsOfRowTopic = _isRowTopic.GetValueOrDefault(record.Topic),
         };
         var problem = transforms.Apply(ref row) is { } reason && !row.IsForAllRoutes ? reason : null;
         if (row.Move is not null) AddRemovals(record, row, row.IsDropped || problem is not null ? null : row.Topic, batch, accepted);

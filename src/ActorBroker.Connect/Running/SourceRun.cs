@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Transforms and encodes the batches of a source, and commits each in one transaction.</summary>
 internal sealed class SourceRun(
     SourceConnector source, Transforms transforms, ConnectorTransactions transactions, SourceResources resources, TopicTables tables,
-    KeyedTopics keyed, WrittenTopics written, string? deadLetterTopic)
+    KeyedTopics keyed, KeyedRowTopics rows, WrittenTopics written, string? deadLetterTopic)
 {
     private const int KeyLengthMax = 500;
 
@@ -29,6 +29,9 @@ internal sealed class SourceRun(
     /// <summary>The <see cref="TableProblem"/>s since the last commit.</summary>
     private readonly Dictionary<string, TableProblem> _problems = [];
     private (string Topic, string Target) _lastWritten;
+
+    /// <summary>Whether records that are no change events are rows, if they have a key.</summary>
+    private bool HasKeyedRows => source.KeyedTopic is not null || (transforms.MovesKeyedRecords && !source.DeletesMovedRows);
 
     /// <summary>The loss that is raised when a change of the table with this topic becomes a dead letter.</summary>
     public static StateEntry<string?> RejectionAlarmOf(string topic) => KnownLosses.Of(LossCause.Rejected, topic);
@@ -58,6 +61,7 @@ internal sealed class SourceRun(
         if (transforms.RoutesByField) _routes.UnionWith(transactions.State.KeysOf(Routes));
         var targets = source.TablesIn(transactions.State).Select(TopicOf)
             .Select(topic => (Topic: topic, Target: transforms.Route(topic))).Concat(_routes).ToList();
+        if (source.KeyedTopic is { } topicOfRows) await rows.ConfigureExistingAsync(TargetsOf(topicOfRows), ct);
         await tables.ConfigureExistingAsync(targets.Select(each => each.Target), ct);
         await new ExpiringTopics(source, transactions).ConvertAsync(TablesOf(targets), ct);
         var entries = source.StoresLosses || source.CreatesResources ? await resources.ReadAllAsync(ct) : StoredState.Empty;
@@ -75,6 +79,7 @@ internal sealed class SourceRun(
                 continue;
             }
 
+            foreach (var (file, fields) in batch.FieldsOfFiles) transforms.RequireNamesIn(file, fields);
             if (transforms.Names.IsOpen) await RequireNamesAsync(batch, ct);
             for (var i = 0; i < batch.Records.Count; i++)
             {
@@ -109,34 +114,18 @@ internal sealed class SourceRun(
         await transforms.Names.RequireAsync(offsets, ct);
     }
 
-    /// <summary>Stores a loss for each table whose topic was deleted.</summary>
-    /// <returns>The offsets with which the source begins if its topics have rows from before a reset.</returns>
+    /// <inheritdoc cref="TopicReview.RunAsync"/>
     private async Task<StateChanges> ReviewWrittenAsync(StateView entries, List<(string, string)> targets, CancellationToken ct)
     {
-        StateChanges offsets = [], losses = [];
-        foreach (var (topic, target, exists) in await written.LoadAsync(entries, targets, ct))
+        var (review, inheritsRoutes) =
+            (new TopicReview(source, transforms, transactions, written), transforms.RoutesByField && transactions.State.IsEmpty);
+        var offsets = await review.RunAsync(entries, targets, ct);
+        foreach (var route in review.Existing)
         {
-            if (!transforms.CanRoute(topic, target)) continue;
-            if (exists) _unwritten.Add(target);
-            if (!exists && source.TablesIn(transactions.State).FirstOrDefault(each => TopicOf(each) == topic) is { } table)
-            {
-                losses[KnownLosses.Of(LossCause.Deleted, table)] = $"topic {target} was deleted, so it lacks rows: "
-                    + $"{KnownLosses.SnapshotCommand(written.Connector, table)} reads them again";
-            }
-
-            if (!exists || !transactions.State.IsEmpty) continue;
-            if (written.ProblemWithTruncating(entries, topic, target) is { } loss) offsets[KnownLosses.Of(LossCause.Reset, topic)] = loss;
-            else offsets[WrittenTopics.Inherited[topic]] = true;
-            if (transforms.RoutesByField && _routes.Add((topic, target))) offsets[Routes[(topic, target)]] = true;
+            _unwritten.Add(route.Target);
+            if (inheritsRoutes && _routes.Add(route)) offsets[Routes[route]] = true;
         }
 
-        foreach (var topic in transactions.State.IsEmpty ? await written.FindPrefilledAsync(entries, ct) : [])
-        {
-            if (transforms.RoutePatternOf(topic) == topic) offsets[WrittenTopics.Prefilled[topic]] = true;
-        }
-
-        await transactions.StoreAsync([], [], losses, ct);
-        await written.StoreAsync(ct);
         return offsets;
     }
 
@@ -183,8 +172,8 @@ internal sealed class SourceRun(
     {
         var changed = OriginalOf(record, details) with
         {
-            IsRow = transforms.MovesRows
-                && (details.IsChange || (transforms.MovesKeyedRecords && record.Key is not null && !source.DeletesMovedRows)),
+            IsRow = transforms.MovesRows && (details.IsChange || (record.Key is not null && HasKeyedRows)),
+            IsOfRowTopic = source.KeyedTopic is not null,
             IsRouted = details.Move is not null,
         };
         if (details.IsMetadata) changed.Topic = transforms.Route(record.Topic);
@@ -233,7 +222,7 @@ internal sealed class SourceRun(
         var current = isValid && !changed.IsDropped ? changed.Topic : null;
         foreach (var target in changed.Move!.TargetsAmong(TargetsOf(record.Topic), current))
         {
-            if (!await keyed.HoldsRowsAsync(target, exists: false, ct)) continue;
+            if (!rows.MayHave(target, changed.Key ?? []) || !await keyed.HoldsRowsAsync(target, exists: false, ct)) continue;
             await AddAsync(batch, record, changed with { Topic = target, Value = null, TypedValue = null, Headers = null }, default, ct);
         }
     }
@@ -244,6 +233,7 @@ internal sealed class SourceRun(
         if (_unwritten.Count > 0 && _unwritten.Remove(topic)) await transactions.RequireExistingAsync(topic, ct);
         var (partitions, bytesMax, partitioner) = await transactions.TopicAsync(topic, isFresh: isForAll, ct);
         if (details.IsChange) await transactions.Retention.KeepRowsAsync(topic, details.IsCompactable, isTruncate: isForAll, ct);
+        if (source.KeyedTopic is not null) await rows.AddAsync(topic, changed.Key!, ct);
         if (!details.IsMetadata) await tables.ConfigureAsync(topic, ct);
         try
         {

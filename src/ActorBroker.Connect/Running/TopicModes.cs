@@ -53,11 +53,7 @@ internal sealed class TopicModes(ConnectorContext context)
             // Records without a key have never replaced each other.
             var first = await findFirst(stored is not null && wanted is null);
             if (first == FirstRecord.None) return stored ?? wanted ?? TopicMode.Rows;
-            stored = first == FirstRecord.Change && (given != Append || stored is not null) ? TopicMode.Changes
-                : stored is null && wanted is not null ? wanted
-                : await HoldsRowsAsync(topic, common, ct) ? TopicMode.Rows
-                : stored is null ? TopicMode.Events
-                : TopicMode.MergedEvents;
+            stored = await ChooseAsync(first, isNew: stored is null);
         }
 
         if (stored == TopicMode.MergedEvents && wanted == TopicMode.Rows) stored = wanted;
@@ -71,6 +67,16 @@ internal sealed class TopicModes(ConnectorContext context)
 
         sinkState[Stored[topic]] = stored;
         return stored;
+
+        // A target that release 1.5.0 has written has its keys already, whatever the settings ask for.
+        async ValueTask<TopicMode> ChooseAsync(FirstRecord first, bool isNew)
+        {
+            var appendsChanges = isNew && given == Append;
+            if (first == FirstRecord.Change && !appendsChanges) return TopicMode.Changes;
+            if (isNew && wanted is not null) return wanted;
+            if (await HoldsRowsAsync(topic, common, ct)) return TopicMode.Rows;
+            return isNew ? TopicMode.Events : TopicMode.MergedEvents;
+        }
     }
 
     /// <summary>With <c>moved-rows=delete</c>, the user has called all keyed records rows.</summary>

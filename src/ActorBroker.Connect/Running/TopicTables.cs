@@ -9,6 +9,9 @@ internal sealed class TopicTables(BrokerAdmin admin, IReadOnlyDictionary<string,
     private const string Section = "table";
     private readonly HashSet<string> _configured = [];
 
+    /// <summary>The connector's <c>table.mode</c>; null if it has none.</summary>
+    public string? Mode => settings.GetValueOrDefault(TableNames.Mode);
+
     public static IReadOnlyDictionary<string, string> SettingsIn(ConnectorSettings settings)
     {
         var all = settings.Section(Section).ToDictionary(each => $"{Section}.{each.Key}", each => each.Value);

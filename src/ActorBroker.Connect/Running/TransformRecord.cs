@@ -14,6 +14,9 @@ internal record struct TransformRecord(string Topic, byte[]? Key, byte[]? Value,
     /// <summary>The record replaces an earlier version of its row in the target, so <see cref="Move"/> is wanted.</summary>
     public bool IsRow { get; init; }
 
+    /// <summary>The record's topic holds rows, so it is one even if it is no change event.</summary>
+    public bool IsOfRowTopic { get; init; }
+
     /// <summary>The record deletes a row that has moved, and its targets are chosen already. Only the field rules apply.</summary>
     public bool IsRouted { get; init; }
 

@@ -27,7 +27,7 @@ internal sealed class Transforms
         RoutesByField = fields.Length > 0;
         var moved = settings.Choice("moved-rows", "auto", "delete", "keep");
         (MovesRows, MovesKeyedRecords) = (moved != "keep" && (Filters || RoutesByField), moved == "delete");
-        Names = new(Rules, FilterFieldsOfRows.Except(_filter?.OptionalFields ?? []));
+        Names = NewNameCheck();
         if (fields.FirstOrDefault(Rules.MasksPath) is { } masked)
         {
             throw settings.Wrong("mask", $"names {masked}, whose values a route would reveal: route by another field");
@@ -50,8 +50,8 @@ internal sealed class Transforms
     /// <summary>Whether a row can leave its target because of a filter or a route, and is then to be deleted there.</summary>
     public bool MovesRows { get; }
 
-    /// <summary>Whether any record with a key counts as a row. Otherwise only database changes do, because a filter on other records may
-    /// select among a key's events.</summary>
+    /// <summary>Whether any record with a key counts as a row. Otherwise only database changes and the records of a topic of rows do,
+    /// because a filter on other records may select among a key's events.</summary>
     public bool MovesKeyedRecords { get; }
 
     public bool ReadsRows => ChangesRows || Filters || RoutesByField;
@@ -109,6 +109,16 @@ internal sealed class Transforms
     public void Observe(in TransformRecord record)
     {
         if (Read(record, out var content) is null) Names.Observe(new RecordFields(record, content));
+    }
+
+    /// <summary>Checks the names against one file alone, because what matched in an earlier file may have been renamed in this
+    /// one.</summary>
+    /// <exception cref="ConnectorException">A name matches none of the fields.</exception>
+    public void RequireNamesIn(string file, IEnumerable<RowField> fields)
+    {
+        var names = NewNameCheck();
+        names.Observe(fields);
+        if (names.Problem is { } problem) throw new ConnectorException($"{file}: {problem}");
     }
 
     /// <summary>Applies only the field rules, to plain JSON.</summary>
@@ -169,12 +179,14 @@ internal sealed class Transforms
         return content is not null || record is { TypedValue.Value: null } or { TypedValue: null, Value: null } ? null : problem;
     }
 
+    private NameCheck NewNameCheck() => new(Rules, FilterFieldsOfRows.Except(_filter?.OptionalFields ?? []));
+
     private RouteTemplate? TemplateOf(string topic) => _routes.GetValueOrDefault(topic) ?? _route;
 
     private string? Select(ref TransformRecord record, RecordFields fields, RouteTemplate? route, ref string topic)
     {
         record.IsDropped = _filter?.Accepts(fields) == false;
-        var followsRow = record.IsRow && fields.FollowsRow && (fields.IsChange || MovesKeyedRecords);
+        var followsRow = record.IsRow && fields.FollowsRow && (fields.IsChange || record.IsOfRowTopic || MovesKeyedRecords);
         if (followsRow && !fields.IsRemoval && _filter?.FindUndecided(fields) is { } unchanged)
         {
             return $"the filter needs the field {unchanged}, which the update omits as unchanged: {SinkBatch.WholeRowsAdvice}";

@@ -165,9 +165,10 @@ public sealed class MovedRowTests(PostgresServer server, SharedHarness shared) :
 
     [Theory]
     [InlineData("compact", "delete", "open,,open")]
-    [InlineData("compact", "auto", "open,open")]
+    [InlineData("compact", "auto", "open,,open")]
+    [InlineData("compact", "keep", "open,open")]
     [InlineData("delete", "delete", "open,open")]
-    public async Task Another_source_writes_a_tombstone_only_on_request_and_to_a_topic_of_rows(string policy, string moved, string expected)
+    public async Task Another_source_writes_a_tombstone_only_to_a_topic_of_rows(string policy, string moved, string expected)
     {
         var name = $"{policy}-{moved}";
         await Harness.Client.Admin.EnsureTopicAsync(

@@ -31,6 +31,39 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
         await user.ExpectHealthyAsync();
     }
 
+    [Theory]
+    [InlineData("csv", "id,email\n1,ada@example.org\n", "id,E-Mail\n2,bob@example.org\n")]
+    [InlineData("json", """[{"id":"1","email":"ada@example.org"}]""", """[{"id":"2","E-Mail":"bob@example.org"}]""")]
+    public async Task A_new_export_in_which_a_masked_field_has_another_name_is_held_back(string format, string first, string second)
+    {
+        var name = $"export-{format}";
+        var file = Path.Combine(Harness.Folder, $"{name}.{format}");
+        await File.WriteAllTextAsync(file, first);
+        await Harness.CreateAsync(name, "files", $"from={file}", $"topic={name}", "key=id", "mask=email");
+        await using var user = new RemedyDriver(Harness, name);
+        await Harness.ReadAsync(name, 1);
+
+        await File.WriteAllTextAsync(file, second);
+        await user.ExpectAsync($".{format}: no record is passed on, because the setting mask names email, but the fields are id, E-Mail");
+        await user.RunAsync("restart", "--set", "mask=E-Mail");
+
+        Assert.Equal(
+            ["""{"id":"1","email":"***"}""", """{"id":"2","E-Mail":"***"}"""],
+            (await Harness.ReadAsync(name, 2)).Select(record => record.Value));
+    }
+
+    [Fact]
+    public async Task The_command_fails_if_a_name_does_not_fit_the_first_records()
+    {
+        await Harness.ProduceAsync("typo", (null, Ada));
+
+        var run = await ToolAsync("connect", "sql", "--name", "typo", "--topics", "typo", "--to", "sqlite:typo.db", "--set", "mask=emial");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("the setting mask names emial", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("running", run.Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_optional_path_is_refused_because_it_would_hide_nothing()
     {
@@ -92,6 +125,12 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
 
         Assert.Contains(reason, headers, StringComparison.Ordinal);
         Assert.Contains($"bad.{name}, byte ", headers, StringComparison.Ordinal);
+        var remedy = $"the corrected input instead of replaying them, and run `topics delete {name}-dead-letters`";
+        Assert.Contains(remedy, (await ToolAsync("doctor")).Output, StringComparison.Ordinal);
+        await File.AppendAllTextAsync(Path.Combine(Harness.Folder, $"bad.{name}"), name == "csv" ? "2,b@c\n" : $"{Ada}\n");
+        await Harness.ReadAsync(name, 2);
+        (await ToolAsync("topics", "delete", $"{name}-dead-letters")).Ok();
+        Assert.DoesNotContain($"{name}-dead-letters has", (await ToolAsync("doctor")).Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -104,9 +143,11 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
 
         Assert.Contains("hook-0@0", await HeadersOfEmptyDeadLetterAsync("hook"), StringComparison.Ordinal);
 
-        (await CliRun.OfAsync("dead-letters", "replay", "hook", "--all", "--to", "hook", "-b", Harness.Node.Bootstrap)).Ok();
+        (await ToolAsync("dead-letters", "replay", "hook", "--all", "--to", "hook")).Ok();
         Assert.Equal(Ada, (await Harness.ReadAsync("hook", 2))[1].Value);
     }
+
+    private Task<CliRun> ToolAsync(params string[] words) => CliRun.OfAsync([.. words, "-b", Harness.Node.Bootstrap]);
 
     private async Task<string> HeadersOfEmptyDeadLetterAsync(string connector)
     {
