@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
-using System.Text.Unicode;
 
 namespace ActorBroker.Ingest;
 
@@ -16,20 +14,10 @@ internal static class JsonRepair
     public static ArraySegment<byte> Apply(ArraySegment<byte> json)
     {
         json = json.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? json[Encoding.UTF8.Preamble.Length..] : json;
-        if (!Utf8.IsValid(json)) ReplaceInvalidBytes(json);
         ReplaceLoneSurrogates(json);
         json.AsSpan().Replace((byte)'\n', (byte)' ');
         json.AsSpan().Replace((byte)'\r', (byte)' ');
         return json;
-    }
-
-    private static void ReplaceInvalidBytes(Span<byte> text)
-    {
-        while (!text.IsEmpty)
-        {
-            if (Rune.DecodeFromUtf8(text, out _, out var length) != OperationStatus.Done) text[..length].Fill((byte)'?');
-            text = text[length..];
-        }
     }
 
     private static void ReplaceLoneSurrogates(Span<byte> text)

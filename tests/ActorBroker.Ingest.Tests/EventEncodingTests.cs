@@ -39,15 +39,15 @@ public sealed class EventEncodingTests : IDisposable
         Assert.Equal(key, Encoding.UTF8.GetString(Assert.Single(Encode("page", body).All()).Key.Span));
 
     [Theory]
-    [InlineData("""{"timestamp":"2001-01-01T00:00:00Z","sentAt":"2001-01-01T00:00:02.5Z"}""", "2027-01-05T11:59:57.500Z")]
-    [InlineData("""{"originalTimestamp":"2001-01-01T01:00:00+01:00","sentAt":"2001-01-01T00:01:00"}""", "2027-01-05T11:59:00.000Z")]
+    [InlineData("""{"timestamp":"2031-01-01T00:00:00Z","sentAt":"2031-01-01T00:00:02.5Z"}""", "2027-01-05T11:59:57.500Z")]
+    [InlineData("""{"originalTimestamp":"2031-01-01T01:00:00+01:00","sentAt":"2031-01-01T00:01:00"}""", "2027-01-05T11:59:00.000Z")]
     [InlineData("""{"timestamp":1799164800000,"sentAt":1799164803}""", "2027-01-05T11:59:57.000Z")]
     [InlineData("""{"timestamp":"2026-01-05T10:00:00+0200"}""", "2026-01-05T08:00:00.000Z")]
     [InlineData("""{"timestamp":"2026-01-05 10:00:00","sentAt":"0001-01-01T00:00:00Z"}""", "2026-01-05T10:00:00.000Z")]
-    [InlineData("""{"timestamp":"2030-01-01T00:00:00Z","sentAt":"2020-01-01T00:00:00Z"}""", "2027-01-05T12:00:00.000Z")]
+    [InlineData("""{"timestamp":"2030-01-01T00:00:00Z","sentAt":"2029-01-01T00:00:00Z"}""", "2027-01-05T12:00:00.000Z")]
     [InlineData("""{"timestamp":"2027-01-05T12:01:01Z","sentAt":"2027-01-05T12:01:02Z"}""", "2027-01-05T11:59:59.000Z")]
     [InlineData("""{"timestamp":"1971-01-01T00:00:00Z","sentAt":"9999-01-01T00:00:00Z"}""", "0001-01-01T00:00:00.000Z")]
-    public void The_time_is_corrected_for_the_clients_clock(string body, string corrected) =>
+    public void The_time_is_corrected_for_a_clock_that_is_ahead(string body, string corrected) =>
         Assert.Equal(corrected, (string?)Single(Encode("page", body))["timestamp"]);
 
     [Theory]
@@ -72,18 +72,11 @@ public sealed class EventEncodingTests : IDisposable
         Assert.Equal(time, (string?)Single(Encode("page", $$"""{"timestamp":"{{time}}","sentAt":"{{sent}}"}"""))["timestamp"]);
 
     [Theory]
-    [InlineData("analytics-kotlin", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
-    [InlineData("analytics-swift", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
-    [InlineData("Analytics-CSharp", "2027-01-04T12:00:00Z", "2027-01-04T12:00:00.000Z")]
-    [InlineData("analytics-swift", "2027-01-06T12:00:00Z", "2027-01-05T12:00:00.000Z")]
-    [InlineData("analytics.js", "2027-01-04T12:00:00Z", "2027-01-05T12:00:00.000Z")]
-    public void A_batch_that_waited_on_a_device_is_not_taken_for_a_slow_clock(string library, string time, string stored)
-    {
-        var context = $$$"""{"os":{"name":"x"},"library":{"version":"1","name":"{{{library}}}"}}""";
-        var batch = $$"""{"batch":[{"type":"page","timestamp":"{{time}}","context":{{context}}}],"sentAt":"{{time}}"}""";
-
-        Assert.Equal(stored, (string?)Single(Encode(null, batch))["timestamp"]);
-    }
+    [InlineData("""{"batch":[{"type":"page","timestamp":"2024-03-01T10:00:00Z"}],"sentAt":"2024-03-01T10:00:02Z"}""")]
+    [InlineData("""{"batch":[{"type":"page","timestamp":"2024-03-01T10:00:00Z","sentAt":"2024-03-01T10:00:02Z"}]}""")]
+    [InlineData("""{"batch":[{"type":"page","originalTimestamp":"2024-03-01T10:00:00Z"}],"sentAt":"2027-01-05T11:00:00Z"}""")]
+    public void An_import_or_a_batch_that_waited_on_a_device_keeps_its_times(string batch) =>
+        Assert.Equal("2024-03-01T10:00:00.000Z", (string?)Single(Encode(null, batch))["timestamp"]);
 
     [Theory]
     [InlineData("'2024-03-01 10:00:00 UTC'", "2024-03-01T10:00:00.000Z")]
@@ -113,8 +106,8 @@ public sealed class EventEncodingTests : IDisposable
     public void A_batch_gives_its_events_its_time_and_context()
     {
         var events = Encode(null, """
-            {"batch":[{"type":"page","timestamp":1000,"sentAt":1000,"context":{"app":"own"}},{"type":"page","context":{ }},{"type":"page"}],
-             "sentAt":1002,"context":{"app":"shared","os":{"name":"x"}}}
+            {"batch":[{"type":"page","timestamp":2e9,"sentAt":2e9,"context":{"app":"own"}},{"type":"page","context":{ }},{"type":"page"}],
+             "sentAt":2000000002,"context":{"app":"shared","os":{"name":"x"}}}
             """).All().Select(record => JsonNode.Parse(record.Value.Span)!).ToArray();
 
         Assert.Equal("2027-01-05T11:59:58.000Z", (string?)events[0]["timestamp"]);
@@ -156,9 +149,29 @@ public sealed class EventEncodingTests : IDisposable
     [Fact]
     public void Broken_text_is_mended_so_that_readers_can_parse_it()
     {
-        byte[] body = [0xef, 0xbb, 0xbf, .. """{"name":"\ud83d \ud83d\ude00 \ude00 \\ud83d """u8, 0xe4, .. "\"}\r\n"u8];
+        byte[] body = [0xef, 0xbb, 0xbf, .. """{"name":"\ud83d \ud83d\ude00 \ude00 \\ud83d """u8, .. "\"}\r\n"u8];
 
-        Assert.Equal("\ufffd \U0001f600 \ufffd \\ud83d ?", (string?)Single(Encode("page", body))["name"]);
+        Assert.Equal("\ufffd \U0001f600 \ufffd \\ud83d ", (string?)Single(Encode("page", body))["name"]);
+    }
+
+    [Theory]
+    [InlineData("""{"type":"page","userId":"Jürgen\t"}""")]
+    [InlineData("""{"type":"page","properties":{"ü":1}}""")]
+    [InlineData("""{"type":"page","timestamp":"1. März"}""")]
+    public void An_event_that_is_not_in_UTF8_is_rejected(string invalid)
+    {
+        var records = Encode(null, Encoding.Latin1.GetBytes($$"""{"batch":[{{invalid}},{"type":"page"}],"sentAt":"ä","writeKey":"ä"}"""));
+
+        Assert.Equal((1, 1), (records.Count, records.Rejected));
+        Assert.Contains("not valid UTF-8", records.FirstReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_batch_whose_context_is_not_in_UTF8_is_refused()
+    {
+        var body = Encoding.Latin1.GetBytes("""{"batch":[{"type":"page"}],"context":{"city":"Köln"}}""");
+
+        Assert.Contains("not valid UTF-8", Assert.Throws<HttpRefusal>(() => Encode(null, body)).Message, StringComparison.Ordinal);
     }
 
     [Theory]

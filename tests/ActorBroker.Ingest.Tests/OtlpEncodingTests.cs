@@ -259,6 +259,16 @@ public sealed class OtlpEncodingTests : IDisposable
 
     private static string WithValue(string value) => $$"""{{ValidSpan[..^1]}},"attributes":[{"key":"a","value":{{value}} }]}""";
 
+    [Fact]
+    public void A_JSON_item_that_is_not_in_UTF8_is_rejected()
+    {
+        const string Json = """{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"Köln"}},{"eventName":"e"}]}]}]}""";
+
+        var records = Encode(OtlpSignal.Logs, Encoding.Latin1.GetBytes(Json), isJson: true);
+
+        Assert.Equal((1, 1, "its stringValue must be valid UTF-8"), (records.Count, records.Rejected, records.FirstReason));
+    }
+
     private static string Nested(int levels) =>
         string.Concat(Enumerable.Repeat("""{"kvlistValue":{"values":[{"value":""", levels)) + "{}"
         + string.Concat(Enumerable.Repeat("}]}}", levels));

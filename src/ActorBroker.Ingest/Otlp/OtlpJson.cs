@@ -5,6 +5,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using ActorBroker.Ingest.Otlp.Messages;
 using ActorBroker.Registry.Codecs;
 using Google.Protobuf;
@@ -96,7 +97,7 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
         var start = message == Metric.Descriptor ? JsonTokenType.StartObject : JsonTokenType.StartArray;
         return reader.Read() && reader.TokenType == start && reader.Read()
             && reader.TokenType is JsonTokenType.PropertyName or JsonTokenType.StartObject
-                ? name.GetString()
+                ? Encoding.UTF8.GetString(name.ValueSpan)
                 : null;
     }
 
@@ -199,6 +200,7 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
     private void WriteText(ref Utf8JsonReader reader, FieldDescriptor field)
     {
         if (reader.TokenType != JsonTokenType.String) throw Wrong(field, "a string");
+        if (!Utf8.IsValid(reader.ValueSpan)) throw Wrong(field, "valid UTF-8");
 
         var room = _output.GetSpan(reader.ValueSpan.Length);
         if (field.FieldType == FieldType.String)
@@ -252,7 +254,8 @@ internal sealed class OtlpJson(RequestMemory memory, RecordSet records)
                 _output.Varint(NumberOf<ulong>(ref reader, field));
                 break;
             case FieldType.Int32
-                when reader.TokenType == JsonTokenType.String && EnumNames.TryFind(field, reader.GetString()!, out var number):
+                when reader.TokenType == JsonTokenType.String && Utf8.IsValid(reader.ValueSpan)
+                    && EnumNames.TryFind(field, reader.GetString()!, out var number):
                 _output.Varint((ulong)number);
                 break;
             default:

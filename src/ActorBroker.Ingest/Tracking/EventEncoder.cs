@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using ActorBroker.Registry.Codecs;
 
 namespace ActorBroker.Ingest.Tracking;
@@ -86,6 +87,7 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         if (fields.Text[0] != '{') return "it is not a JSON object";
         if (fields.Text.Length > EventBytesMax) return $"it has {fields.Text.Length} bytes, and the limit is {EventBytesMax}";
         if (fields.Depth > RecordSet.DepthMax) return $"it is nested {fields.Depth} levels deep, and the limit is {RecordSet.DepthMax}";
+        if (!Utf8.IsValid(fields.Text)) return "it is not valid UTF-8";
         if (type is null) return $"its type is none of {string.Join(", ", Types)}";
         if (type == "track" && fields[EventField.Event].IsEmpty) return "a track event needs its name in the member event";
 
@@ -122,7 +124,7 @@ internal sealed class EventEncoder(RecordSet records, EventOrigin origin, Func<G
         var (original, sent) = (originalTimestamp ?? timestamp, batchSentAt ?? fields.TimeOf(EventField.SentAt));
         var time = timestamp is not null && originalTimestamp is not null ? timestamp
             : original is null || sent is null ? original
-            : ClockCorrection.Apply(original.Value, sent.Value, origin, fields[EventField.Context]);
+            : ClockCorrection.Apply(original.Value, sent.Value, origin.ReceivedAt);
         WriteTime("timestamp"u8, time ?? origin.ReceivedAt);
         WriteTime("originalTimestamp"u8, original);
         WriteTime("sentAt"u8, sent);

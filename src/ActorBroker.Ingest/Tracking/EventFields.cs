@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace ActorBroker.Ingest.Tracking;
 
@@ -74,8 +75,9 @@ internal readonly ref struct EventFields
 
     public static ReadOnlySpan<byte> NameOf(EventField field) => Names[(int)field];
 
-    /// <returns>Null unless the member is a string.</returns>
-    public string? StringOf(EventField field) => this[field] is [(byte)'"', ..] ? TokenOf(field).GetString() : null;
+    /// <returns>Null unless the member is a string in valid UTF-8.</returns>
+    public string? StringOf(EventField field) =>
+        this[field] is [(byte)'"', ..] json && Utf8.IsValid(json) ? TokenOf(field).GetString() : null;
 
     /// <returns>Null if the member is absent, or is no time.</returns>
     public DateTime? TimeOf(EventField field) => TimeText.TryRead(this[field], out var time) ? time : null;

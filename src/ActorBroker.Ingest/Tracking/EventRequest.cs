@@ -1,12 +1,12 @@
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace ActorBroker.Ingest.Tracking;
 
 /// <summary>What the node knows about a request's events.</summary>
 /// <param name="Address">Null unless the client's address is stored.</param>
 /// <param name="ReceivedAt">In UTC.</param>
-/// <param name="IsRetry">The SDK says that it has tried to send the request before.</param>
-internal sealed record EventOrigin(string WriteKey, string? Address, DateTime ReceivedAt, bool IsRetry = false);
+internal sealed record EventOrigin(string WriteKey, string? Address, DateTime ReceivedAt);
 
 /// <summary>The body of a request in Segment's protocol: one event, or a batch of them.</summary>
 internal sealed class EventRequest
@@ -38,6 +38,11 @@ internal sealed class EventRequest
         if (_body.AsSpan()[_context].Length > EventEncoder.EventBytesMax)
         {
             throw HttpRefusal.TooLarge($"The batch's context has more than {EventEncoder.EventBytesMax} bytes. Send a smaller one.");
+        }
+
+        if (!Utf8.IsValid(_body.AsSpan()[_context]))
+        {
+            throw HttpRefusal.BadRequest("The batch's context is not valid UTF-8. Encode the body as UTF-8.");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace ActorBroker.Ingest.Tracking;
 
@@ -25,6 +26,7 @@ internal static class TimeText
     {
         var bytes = token.ValueSpan;
         if (bytes is [.., (byte)'Z'] && token.TryGetDateTime(out var usual)) return usual;
+        if (!Utf8.IsValid(bytes)) return null;
         if (bytes is [_, _, _, _, (byte)'-', ..])
         {
             // Go writes an offset before the name.

@@ -28,8 +28,7 @@ internal static class TrackingHandler
         var target = new IngestTarget(topic, EventEncoder.Schema, services.Access.AnonymousCaller(http, ClientId));
         var origin = new EventOrigin(
             key.Name, key.StoresAddress ? target.Caller.Address : null,
-            DateTimeOffset.FromUnixTimeMilliseconds(services.Clock.GetUtcNow().ToUnixTimeMilliseconds()).UtcDateTime,
-            IsRetry: http.Request.Headers["X-Retry-Count"] is [not "0"]);
+            DateTimeOffset.FromUnixTimeMilliseconds(services.Clock.GetUtcNow().ToUnixTimeMilliseconds()).UtcDateTime);
         request.Encode(rate, target, () => events.Encode(request.Records, origin, Guid.NewGuid));
         await request.StoreAsync(target);
     }
