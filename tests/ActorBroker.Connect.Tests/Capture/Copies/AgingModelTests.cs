@@ -10,7 +10,9 @@ public abstract class AgingModelTests
         await using var servers = Create();
         await servers.StartAsync();
         await using var node = await AgingHarness.StartAsync();
-        await CdcModel.AllowAllSchemaChangesAsync(node.Connect);    // for MongoDB's typed seeds, whose fields change their types
+
+        // Some of MongoDB's seeds choose an encoding with a schema, and then change the types of their fields.
+        if (servers is MongoModelServers) await CdcModel.AllowAllSchemaChangesAsync(node.Connect);
         AgingRun[] runs = [.. CdcModel.Seeds().Select(seed => new AgingRun(node.Connect, servers, seed))];
         await EachAsync(run => run.StartAsync(KindOf(servers)));
 
