@@ -3,7 +3,6 @@ using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Tests.Capture.Copies;
 using ActorBroker.Connect.Tests.Upgrades;
-using ActorBroker.Messages;
 using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Connect.Tests.Aging;
