@@ -28,7 +28,7 @@ public sealed class ConnectorUpgradeTests(UpgradeServers servers, ITestOutputHel
         Scenario[] sources =
         [
             new DatabaseSources(node, servers, _items), feeds, clusters, new HeldDeletes(node, servers.Shop),
-            new Losses(node, servers.Shop, servers.Copy), new RenamedMaskedColumns(node, servers.Shop),
+            new Losses(node, servers.Shop, servers.Copy), new RenamedMaskedColumns(node, servers.Shop), new KeyedFileCopy(node, _items),
         ];
         Scenario[] readers = [sinks, new IcebergTables(node, _items)], all = [.. sources, .. readers];
         Report("the servers run");
