@@ -98,21 +98,6 @@ public sealed class TrackingTests : IAsyncLifetime
         Assert.Equal(0, (int)settings["metrics"]!["sampleRate"]!);
     }
 
-    [Theory]
-    [InlineData("events.example.com", "events.example.com/v1")]
-    [InlineData("events.example.com:8443", "events.example.com:8443/v1")]
-    [InlineData("ingest", null)]
-    [InlineData("10.0.0.11", null)]
-    [InlineData("broker.internal:PORT", null)]
-    public async Task An_SDKs_settings_name_the_host_that_it_asked_unless_a_proxy_has_replaced_it(string host, string? apiHost)
-    {
-        var header = ("Host", host.Replace("PORT", $"{new Uri(_node.Url).Port}", StringComparison.Ordinal));
-
-        var response = await _node.SendAsync(new(HttpMethod.Get, $"{_node.Url}/v1/projects/shop/settings"), header);
-
-        Assert.Equal(apiHost, (string?)response.Is(200).Json["integrations"]!["Segment.io"]!["apiHost"]);
-    }
-
     [Fact]
     public async Task A_batch_that_is_sent_again_keeps_its_times()
     {

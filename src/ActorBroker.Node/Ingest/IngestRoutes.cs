@@ -57,7 +57,7 @@ internal sealed class IngestRoutes
         if (HttpMethods.IsGet(request.Method) && SdkSettings.KeyIn(path) is { } key)
         {
             _keyless.Count(http);
-            return RespondAsync(http, Status200OK, Json, ToJson(SdkSettings.Of(key, http)));
+            return RespondAsync(http, Status200OK, Json, ToJson(SdkSettings.Of(key)));
         }
 
         if (HttpMethods.IsOptions(request.Method))
