@@ -249,12 +249,14 @@ internal sealed class Election
 
     /// <summary>Advances if the votes suffice: from pre-candidate to candidate, or from candidate to leader.</summary>
     /// <remarks>A majority of voters that still have all entries they acknowledged holds every committed entry. Without such a majority,
-    /// all voters must grant their votes, which elects the most up-to-date surviving log.</remarks>
+    /// all voters must grant their votes, which elects the most up-to-date surviving log. A voter that its node has replaced never votes
+    /// again, and has acknowledged nothing since its successor was added, so the others decide in its place.</remarks>
     private bool TallyVotes()
     {
-        var voters = _state.Memberships.Current.Voters;
-        var hasReliableMajority = voters.Count(_reliableVotes.Contains) >= Quorum.Of(voters.Length);
-        if (!hasReliableMajority && !voters.All(_granted.Contains))
+        var (voters, surviving) = (_state.Memberships.Current.Voters, _state.Memberships.Current.SurvivingVoters());
+        var haveAllGranted = surviving.All(_granted.Contains) && IsMajority(_granted, voters);
+        var hasReliableMajority = IsMajority(_reliableVotes, voters) || (haveAllGranted && IsMajority(_reliableVotes, surviving));
+        if (!hasReliableMajority && !haveAllGranted)
         {
             return false;
         }
@@ -274,6 +276,9 @@ internal sealed class Election
         (_failover, _state.MayBeRestored) = (null, false);
         return true;
     }
+
+    private static bool IsMajority(ImmutableArray<ReplicaId> votes, ImmutableArray<ReplicaId> voters) =>
+        voters.Count(votes.Contains) >= Quorum.Of(voters.Length);
 
     /// <summary>True for exactly one of two rival candidates: the one with the more up-to-date log, or else the lower node ID.</summary>
     private bool Outranks(VoteRequest rival) =>

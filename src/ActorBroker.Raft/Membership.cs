@@ -24,6 +24,10 @@ internal sealed record Membership
 
     public bool Contains(ReplicaId replica) => IsVoter(replica) || IsLearner(replica);
 
+    /// <summary>The voters, except one whose node has a later incarnation among them.</summary>
+    public ImmutableArray<ReplicaId> SurvivingVoters() =>
+        Voters.RemoveAll(voter => Voters.Any(other => other.Node == voter.Node && other > voter));
+
     public bool Equals(Membership? other) =>
         other is not null && Voters.SequenceEqual(other.Voters) && Learners.SequenceEqual(other.Learners);
 

@@ -55,6 +55,25 @@ public sealed class PowerLossTests
         Assert.Equal((RaftRole.Leader, 1), (core.Role, core.HardState.Power.Epoch));
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void Voter_that_its_node_has_replaced_is_not_awaited(bool isTwoUnsure, int lossEpoch)
+    {
+        var rebuilt = Three with { Incarnation = 1 };
+        var core = Core(One, HardState.New(new Membership([One, Two, Three, rebuilt])));
+        while (core.Role != RaftRole.PreCandidate) Tick(core, 1);
+
+        foreach (var (epoch, role) in ((int, RaftRole)[])[(0, RaftRole.PreCandidate), (1, RaftRole.Candidate)])
+        {
+            Step(core, new VoteResponse(Two, One, epoch, 1, IsPreVote: epoch == 0, IsGranted: true, MayLackTail: isTwoUnsure));
+            Assert.Equal(role, core.Role);
+            Step(core, new VoteResponse(rebuilt, One, epoch, 1, IsPreVote: epoch == 0, IsGranted: true, MayLackTail: true));
+        }
+
+        Assert.Equal((RaftRole.Leader, lossEpoch), (core.Role, core.HardState.Power.Epoch));
+    }
+
     [Fact]
     public void Leader_discards_acknowledgements_from_before_a_power_loss()
     {
