@@ -20,6 +20,7 @@ public sealed class SlowPeerTests
         await using StalledServer s3 = new(StalledServer.Http), poll = new(StalledServer.Http), webhook = new(StalledServer.Http),
             search = new(StalledServer.Http), traces = new(StalledServer.Http), cdc = new(StalledServer.Postgres),
             sql = new(StalledServer.Postgres), kafka = new(StalledServer.Kafka);
+        var secretKey = TestSecrets.ReferenceTo("key");
         using var node = NodeProcess.StartIn(
             Directory.CreateTempSubdirectory("actorbroker-node-").FullName,
             [
@@ -45,7 +46,7 @@ public sealed class SlowPeerTests
         string[] lake =
         [
             "to=s3://lake", $"endpoint=http://{s3.Address}", "region=us-east-1", "access-key=id", "topics=orders",
-            $"secret-key={TestSecrets.ReferenceTo("key")}",
+            $"secret-key={secretKey}",
         ];
         await Task.WhenAll(Enumerable.Range(0, PoolThreads).Select(number => harness.CreateAsync($"lake-{number}", "lake", lake)));
         await s3.BeginResponsesAsync(PoolThreads);
