@@ -8,6 +8,9 @@ internal sealed record SourceColumn(string Name, uint TypeId, int Modifier, bool
 {
     public ColumnType Type { get; init; } = ColumnType.Text;
 
+    /// <summary>Null if changes have the column's values.</summary>
+    public Generation? Generation { get; init; }
+
     /// <summary>The column's field name in records. An underscore is appended if the name could collide with the field that lists unchanged
     /// columns.</summary>
     public string Field { get; } = Name.AsSpan().TrimEnd('_') is RowChange.UnchangedField ? $"{Name}_" : Name;

@@ -9,13 +9,21 @@ namespace ActorBroker.Connect.Postgres;
 /// <remarks>A table's shape is the list of its column names and types.</remarks>
 internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, IncrementalSnapshots snapshots)
 {
+    private const int WaitingMax = 500, WaitingCharactersMax = ByteSizes.MiB;
+
     private readonly WalProgress _progress = capture.Progress;
     private readonly Dictionary<uint, RelationTable> _relations = [];
     private readonly ToastLookup _toast = new(capture.Database);
+    private readonly GeneratedColumns _generated = new(capture.Database);
+
+    /// <summary>Consecutive changes of one table, which share a query for its generated columns. Any other message ends their wait, at
+    /// the latest the commit.</summary>
+    private readonly List<RowMessage> _waiting = [];
     private readonly CommitVisibility _visibility = new(capture.Database);
     private readonly byte[] _buffer = new byte[8 * ByteSizes.KiB];
     private Dictionary<uint, SourceTable> _tables = plan.Tables.ToDictionary(table => table.Id);
     private ChangeOrigin _origin;
+    private long _waitingCharacters;
 
     /// <summary>The relation that the server has described last, until the next change. A change of a partition arrives as one of its
     /// table, but the first in each stream and after each alteration follows the partition's own description.</summary>
@@ -49,6 +57,7 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
     /// <summary>Change path 2/10: turns a message into a <see cref="Change"/>. Next: <see cref="ChangeCapture.Add"/>.</summary>
     public async ValueTask TakeAsync(PgOutputReplicationMessage message, CancellationToken ct)
     {
+        if (_waiting.Count > 0 && message is not (InsertMessage or UpdateMessage or DeleteMessage)) await ReleaseWaitingAsync(ct);
         switch (message)
         {
             case BeginMessage begin:
@@ -69,20 +78,20 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
                 _announced = relation.RelationId;
                 break;
             case InsertMessage insert:
-                await ChangeAsync(insert.Relation, "c", null, await ReadAsync(insert.NewRow, ct), hasFullBeforeImage: false, ct);
+                await TakeRowAsync(new(insert.Relation, "c", null, await ReadAsync(insert.NewRow, ct), hasFullBeforeImage: false), ct);
                 break;
             case UpdateMessage update:
                 var old = (update as FullUpdateMessage)?.OldRow ?? (update as IndexUpdateMessage)?.Key;
                 var before = old is null ? null : await ReadAsync(old, ct);
                 var after = await ReadAsync(update.NewRow, ct);
-                await ChangeAsync(update.Relation, "u", before ?? after, after, update is FullUpdateMessage, ct);
+                await TakeRowAsync(new(update.Relation, "u", before ?? after, after, update is FullUpdateMessage), ct);
                 break;
             case DeleteMessage delete:
                 var deleted = await ReadAsync((delete as FullDeleteMessage)?.OldRow ?? ((KeyDeleteMessage)delete).Key, ct);
-                await ChangeAsync(delete.Relation, "d", deleted, null, delete is FullDeleteMessage, ct);
+                await TakeRowAsync(new(delete.Relation, "d", deleted, null, delete is FullDeleteMessage), ct);
                 break;
             case TruncateMessage truncate:
-                foreach (var relation in truncate.Relations) await ChangeAsync(relation, "t", null, null, hasFullBeforeImage: false, ct);
+                foreach (var relation in truncate.Relations) await ChangeAsync(RowMessage.Truncating(relation), ct);
                 break;
         }
     }
@@ -125,13 +134,42 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
         return Encoding.UTF8.GetString(bytes.Span);
     }
 
-    private async ValueTask ChangeAsync(
-        RelationMessage relation, string operation, string?[]? before, string?[]? after, bool hasFullBeforeImage, CancellationToken ct)
+    private ValueTask TakeRowAsync(RowMessage message, CancellationToken ct)
     {
-        var isNew = IsNew;
-        if (isNew && _origin.Index == 0) capture.Records.AddBoundary(_progress.Batch, _origin, isEnd: false);
-        if (isNew && await DescribeAsync(relation, after ?? before, ct) is { Table: var table, Shape: var shape } described)
+        var waits = _relations.GetValueOrDefault(message.Relation.RelationId) is { HasGeneratedColumns: true };
+        return waits || _waiting.Count > 0 ? TakeInTurnAsync(message, waits, ct) : ChangeAsync(message, ct);
+    }
+
+    private async ValueTask TakeInTurnAsync(RowMessage message, bool waits, CancellationToken ct)
+    {
+        if (_waiting is [var first, ..] && first.Relation.RelationId != message.Relation.RelationId) await ReleaseWaitingAsync(ct);
+        if (!waits)
         {
+            await ChangeAsync(message, ct);
+            return;
+        }
+
+        _waiting.Add(message);
+        _waitingCharacters += message.CountCharacters();
+        if (_waiting.Count >= WaitingMax || _waitingCharacters >= WaitingCharactersMax) await ReleaseWaitingAsync(ct);
+    }
+
+    private async ValueTask ReleaseWaitingAsync(CancellationToken ct)
+    {
+        await _generated.CompleteAsync(_relations[_waiting[0].Relation.RelationId], _waiting, ct);
+        foreach (var message in _waiting) await ChangeAsync(message, ct);
+        _waiting.Clear();
+        _waitingCharacters = 0;
+    }
+
+    private async ValueTask ChangeAsync(RowMessage message, CancellationToken ct)
+    {
+        var (relation, operation, isNew) = (message.Relation, message.Operation, IsNew);
+        if (isNew && _origin.Index == 0) capture.Records.AddBoundary(_progress.Batch, _origin, isEnd: false);
+        if (isNew && await DescribeAsync(relation, message.After ?? message.Before, ct) is { Table: var table, Shape: var shape } described)
+        {
+            if (described.HasGeneratedColumns && !message.IsWide) await _generated.CompleteAsync(described, [message], ct);
+            var (before, after, hasFullBeforeImage) = (message.Before, message.After, message.HasFullBeforeImage);
             snapshots.NoteWriter(table, Transaction);
             if (capture.Layouts.RecordShape(table, shape)) plan.RequestCheck();
             if (table.IsOutbox || described.Identifies(before, after))
@@ -163,7 +201,8 @@ internal sealed class ChangeDecoder(CaptureContext capture, CapturePlan plan, In
     private async ValueTask<RelationTable?> DescribeAsync(RelationMessage relation, string?[]? row, CancellationToken ct)
     {
         var id = relation.RelationId;
-        if (_relations.TryGetValue(id, out var described) && !HasUnsupportedComposite(described.Table, row)) return described;
+        var described = _relations.GetValueOrDefault(id);
+        if (described is not null && !HasUnsupportedComposite(described.Table, described.Widen(row))) return described;
         if (!_tables.TryGetValue(id, out var known)) return null;
         await _visibility.WaitAsync(Transaction, ct);
         if (described is not null)

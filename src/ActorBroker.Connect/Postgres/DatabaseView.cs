@@ -102,7 +102,7 @@ internal sealed class DatabaseView(SourceSettings settings, TimeProvider clock) 
     private async Task<Chunk?> ReadChunkAsync(SourceTable table, Chunk? previous, ChunkReader reader, CancellationToken ct)
     {
         if (!await table.LockAsync(_database, ct) || await WasAlteredAsync(table, ct)) return null;
-        table = previous?.Table ?? await table.DescribeAsync(_database, settings.Publication, new(_database, settings), ct);
+        table = previous?.Table ?? await table.DescribeAsync(_database, settings, new(_database, settings), ct);
         var layout = previous?.Layout ?? await LayoutReader.ReadAsync(_database, table, settings, clock, ct);
         return await (table.HasKey
             ? reader.ReadAfterAsync(table, layout, previous is null ? null : table.KeyOf(previous.Rows[^1]), ct)

@@ -129,7 +129,7 @@ internal sealed class IncrementalSnapshots(CaptureContext capture, CapturePlan p
         async Task<Chunk?> ReadLockedAsync()
         {
             if (!await known.LockAsync(_database, ct)) return null;
-            var table = await known.DescribeAsync(_database, settings.Publication, new(_database, settings), ct);
+            var table = await known.DescribeAsync(_database, settings, new(_database, settings), ct);
             if (!table.HasKey) return null;
             var layout = await LayoutReader.ReadAsync(_database, table, settings, capture.Clock, ct);
             return await _turns[known].Reader.ReadAfterAsync(table, layout, LayoutChanges.ResumeKeyOf(at, table, layout), ct);

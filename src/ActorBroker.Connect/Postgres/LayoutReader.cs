@@ -41,7 +41,7 @@ internal static class LayoutReader
     }
 
     /// <summary>Reads the columns and the files in one statement, because a rewrite shows only in their combination.</summary>
-    /// <returns>Also the columns that have a default for the rows from before they were added.</returns>
+    /// <returns>Also the columns that have a default or a generated value for the rows from before they were added.</returns>
     private static async Task<(TableEdits Edits, int[] WithDefault, bool IsTorn)> EditsAsync(
         Database database, SourceTable table, string publication, long now, CancellationToken ct)
     {
@@ -55,7 +55,8 @@ internal static class LayoutReader
             FROM pg_class c LEFT JOIN {TableSql.KeyIndexSql} WHERE c.oid = $1
             UNION ALL
             SELECT 'column', attnum::text, xmin::text, (attgenerated <> '' OR EXISTS (SELECT FROM entry WHERE has_list))::text,
-                   EXISTS (SELECT FROM tree JOIN pg_attribute p ON p.attrelid = id WHERE p.attname = a.attname AND p.atthasmissing)
+                   attgenerated <> '' OR EXISTS (SELECT FROM tree JOIN pg_attribute p ON p.attrelid = id
+                                                 WHERE p.attname = a.attname AND p.atthasmissing)
             FROM pg_attribute a WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
             UNION ALL
             SELECT 'file', oid::text, relfilenode::text,

@@ -97,7 +97,7 @@ internal sealed class PostgresVerifier(CaptureContext capture, VerifyContext con
             throw new ConnectorException($"{table} was dropped or renamed during the comparison");
         }
 
-        table = await table.DescribeAsync(_database, _capture.Settings.Publication, new(_database, _capture.Settings), ct);
+        table = await table.DescribeAsync(_database, _capture.Settings, new(_database, _capture.Settings), ct);
         return (table, await _capture.LayoutAsync(table, ct));
     }
 

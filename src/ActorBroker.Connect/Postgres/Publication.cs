@@ -9,8 +9,10 @@ namespace ActorBroker.Connect.Postgres;
 internal sealed class Publication(Database database, string name, string token)
 {
     /// <summary>Whether the row of <c>pg_attribute</c> is a published column, given <see cref="EntrySql"/>.</summary>
-    public const string HasColumnSql =
-        "attnum > 0 AND NOT attisdropped AND coalesce(attnum = ANY (listed), attgenerated = '' OR attgenerated::text = generated, false)";
+    public const string HasColumnSql = "attnum > 0 AND NOT attisdropped AND coalesce(attnum = ANY (listed), true)";
+
+    /// <summary>Whether changes have such a column. Otherwise it is one of the <see cref="GeneratedColumns"/>.</summary>
+    public const string StreamsColumnSql = "coalesce(attnum = ANY (listed), attgenerated = '' OR attgenerated::text = generated, false)";
 
     private const string MarkPrefix = "Created by ActorBroker connector ";
     private const int FiltersVersion = 15;

@@ -11,20 +11,23 @@ internal sealed record RelationTable(SourceTable Table, bool HasKey, bool HasOld
 {
     public string Shape { get; } = Table.Shape;
 
+    public bool HasGeneratedColumns { get; } = Array.Exists(Table.Columns, column => column.Generation is not null);
+
     /// <param name="transaction">The transaction ID of the first change that the message applies to.</param>
     public static async Task<RelationTable> ReadAsync(
         CaptureContext capture, SourceTable known, RelationMessage relation, uint transaction, CancellationToken ct)
     {
         var types = new TypeCatalog(capture.Database, capture.Settings);
-        var now = await known.DescribeAsync(capture.Database, capture.Settings.Publication, types, ct);
+        var now = await known.DescribeAsync(capture.Database, capture.Settings, types, ct);
         var attributes = await capture.Database.QueryAsync(
             "SELECT attnum, age(xmin) >= age($2::xid) FROM pg_attribute WHERE attrelid = $1 AND attnum > 0",
             ct, $"{known.Id}", $"{transaction}");
-        var live = now.Columns.ToDictionary(column => column.Number);
+        var live = now.Columns.Where(column => column.Generation is null).ToDictionary(column => column.Number);
+        var generated = Array.FindAll(now.Columns, column => column.Generation is not null);
         var before = capture.History.Of(known)?.Columns ?? [.. known.Columns.Select(PublishedColumn.Of)];
         var numbers = ColumnNumbers.Find(
             [.. relation.Columns.Select(column => (column.ColumnName, column.DataTypeId))],
-            before,
+            [.. before.ExceptBy(generated.Select(column => column.Number), column => column.Number)],
             [.. from row in attributes
                 let number = Database.NumberOf(row[0])
                 select new CatalogColumn(number, live.GetValueOrDefault(number), row[1] == "t")]);
@@ -33,10 +36,23 @@ internal sealed record RelationTable(SourceTable Table, bool HasKey, bool HasOld
         SourceColumn[] columns = [.. relation.Columns.Zip(numbers, (column, number) => new SourceColumn(
             column.ColumnName, column.DataTypeId, column.TypeModifier, key.Contains(number), number,
             (live.GetValueOrDefault(number) ?? Array.Find(known.Columns, each => each.Number == number))?.Rank ?? 0))];
+        foreach (var column in generated.Where(each => !numbers.Contains(each.Number) && each.Generation!.Inputs.All(numbers.Contains)))
+        {
+            columns = [.. columns.Append(column).OrderBy(each => each.Number)];
+        }
+
         var table = await types.ResolveAsync(known with { Columns = columns, Key = PartsOf(columns, now) }, ct);
         var hasKey = key.IsSubsetOf(numbers);
         var isFull = relation.ReplicaIdentity == ReplicaIdentitySetting.AllColumns;
         return new(table, hasKey, hasKey && (isFull || (key.Count > 0 && key.IsSubsetOf(identity))));
+    }
+
+    /// <summary>Gives a row of the stream a null in the place of each generated column.</summary>
+    public string?[]? Widen(string?[]? row)
+    {
+        if (row is null || row.Length == Table.Columns.Length) return row;
+        var next = 0;
+        return Array.ConvertAll(Table.Columns, column => column.Generation is null ? row[next++] : null);
     }
 
     /// <summary>Whether a change can be published: a record with a partial key would replace or delete the wrong row, or none.</summary>

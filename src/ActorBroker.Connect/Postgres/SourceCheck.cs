@@ -39,7 +39,7 @@ internal sealed class SourceCheck(
         {
             var (problem, isLogged) = found.GetValueOrDefault(table.Id);
             if (table.IsOutbox && problem is not null) isLogged &= await publication.UnpublishedAsync([table], ct) is [];
-            candidates.Add(new(await table.DescribeAsync(database, settings.Publication, types, ct), !table.IsMatched, problem, isLogged));
+            candidates.Add(new(await table.DescribeAsync(database, settings, types, ct), !table.IsMatched, problem, isLogged));
         }
 
         candidates = await admission.ExamineAsync(candidates, ct);

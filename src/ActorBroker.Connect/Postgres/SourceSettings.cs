@@ -13,6 +13,7 @@ internal sealed class SourceSettings : CaptureSettings
         var settings = context.Settings;
         Address = Database.AddressOf(context, "from");
         GeneratedName = $"actorbroker_{context.Name.Replace('-', '_')}";
+        Transforms = new(context.Settings);
         ExistingSlot = NameOf(settings, "slot");
         ExistingPublication = NameOf(settings, "publication");
     }
@@ -21,6 +22,9 @@ internal sealed class SourceSettings : CaptureSettings
 
     /// <summary>The name of the slot and the publication that the connector creates.</summary>
     public string GeneratedName { get; }
+
+    /// <summary>Only to ask what they read and hide: the run applies its own.</summary>
+    public Running.Transforms Transforms { get; }
 
     public string? ExistingSlot { get; }
 

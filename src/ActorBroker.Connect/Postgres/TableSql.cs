@@ -33,24 +33,32 @@ internal static class TableSql
         public string SelectSqlOf(string values) => $"SELECT {values} FROM {table.RowsSql} WHERE ({table.Filter ?? "true"})";
 
         /// <summary>Reads the columns and the row filter that the publication applies, so that snapshots agree with changes.</summary>
-        public async Task<SourceTable> DescribeAsync(Database database, string publication, TypeCatalog types, CancellationToken ct)
+        public async Task<SourceTable> DescribeAsync(Database database, SourceSettings settings, TypeCatalog types, CancellationToken ct)
         {
             var rows = await database.QueryAsync($"""
                 SELECT attname, atttypid, atttypmod, array_position(keys, attnum), attnum, attndims,
                        '::' || format_type(atttypid, atttypmod)
-                           || coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation, ''), filter
+                           || coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation, ''), filter, expression, inputs
                 FROM pg_class c JOIN pg_attribute ON attrelid = c.oid LEFT JOIN {KeyIndexSql}
-                LEFT JOIN {Publication.EntrySql(await database.VersionAsync(ct))}
+                LEFT JOIN {Publication.EntrySql(await database.VersionAsync(ct))} LEFT JOIN {GeneratedColumns.JoinSql}
                 WHERE c.oid = $1 AND {Publication.HasColumnSql} ORDER BY attnum
-                """, ct, $"{table.Id}", publication);
+                """, ct, $"{table.Id}", settings.Publication);
             var described = table with
             {
                 Columns = [.. rows.Select(row => new SourceColumn(
-                    row[0]!, IdOf(row[1]), NumberOf(row[2]), row[3] is not null, NumberOf(row[4]), NumberOf(row[5])))],
+                    row[0]!, IdOf(row[1]), NumberOf(row[2]), row[3] is not null, NumberOf(row[4]), NumberOf(row[5]))
+                {
+                    Generation = row[8] is { } expression ? new($"({expression}){row[6]}", CastsOf(row[9]?.Split(' ') ?? [])) : null,
+                })],
                 Key = [.. rows.Where(row => row[3] is not null).OrderBy(row => NumberOf(row[3])).Select(row => (row[0]!, row[6]!))],
                 Filter = rows.FirstOrDefault()?[7],
             };
-            return await types.ResolveAsync(described, ct);
+            var typed = await types.ResolveAsync(described, ct);
+            var published = Array.FindAll(typed.Columns, each => GeneratedColumns.IsPublished(typed, each, settings.Transforms));
+            return typed with { Columns = published };
+
+            Dictionary<int, (string, string)> CastsOf(string[] numbers) =>
+                rows.Where(row => numbers.Contains(row[4])).ToDictionary(row => NumberOf(row[4]), row => (row[0]!, row[6]!));
         }
 
         /// <summary>Keeps the definition as it is until the transaction ends. Unlike LOCK, this works with column privileges.</summary>

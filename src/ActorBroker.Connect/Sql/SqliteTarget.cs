@@ -30,6 +30,9 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
     /// <summary>Its text columns, which would keep only 15 digits of a double.</summary>
     private HashSet<string> _texts = [];
 
+    /// <summary>Its generated columns, which take no values.</summary>
+    private HashSet<string> _generated = [];
+
     public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments)
     {
         if (_connection.State == ConnectionState.Closed)
@@ -74,7 +77,9 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
     {
-        var present = (await ColumnsAsync(table, ct)).ToDictionary(column => column[0]!, column => column[3]!.ToUpperInvariant());
+        var all = await ColumnsAsync(table, ct);
+        var present = all.ToDictionary(column => column[0]!, column => column[3]!.ToUpperInvariant());
+        _generated = [.. all.Where(column => column[4] != "0").Select(column => column[0]!)];
         foreach (var name in CheckColumns(present.Keys.Union(columns.Keys)).Skip(present.Count))
         {
             await QueryAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)} {TypeOf(columns[name])}", ct);
@@ -114,7 +119,7 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
 
     public async Task UpsertAsync(string table, SqlKey key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
-        string[] columns = [.. key.Names.Union(rows[0].Keys)];
+        string[] columns = [.. key.Names.Union(rows[0].Keys.Except(_generated))];
         await using var update = new SqliteCommand(
             $"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Placeholders(columns)}) WHERE {MatchSql(key)}",
             _connection);
@@ -204,6 +209,8 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
             _ => (object)JsonText.TextOf(value)!,
         };
 
-    private Task<List<string?[]>> ColumnsAsync(string table, CancellationToken ct) =>
-        QueryAsync("SELECT name, pk, type LIKE '%BLOB%' OR type LIKE '%BINARY%', type FROM pragma_table_info($1)", ct, table);
+    /// <summary>A generated column counts as hidden, with 2 or 3.</summary>
+    private Task<List<string?[]>> ColumnsAsync(string table, CancellationToken ct) => QueryAsync(
+        "SELECT name, pk, type LIKE '%BLOB%' OR type LIKE '%BINARY%', type, hidden FROM pragma_table_xinfo($1) WHERE hidden <> 1",
+        ct, table);
 }

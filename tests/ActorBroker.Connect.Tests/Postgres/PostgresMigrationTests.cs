@@ -52,7 +52,7 @@ public sealed class PostgresMigrationTests(PostgresServer server, SharedHarness 
     [InlineData(Keyed, "CREATE DOMAIN five AS int DEFAULT 5; ALTER TABLE t ADD n five")]
     [InlineData(Keyed, "ALTER TABLE t ALTER total TYPE numeric(6,0) USING total + 1")]
     [InlineData(Keyed, "ALTER TABLE t ADD n int; UPDATE t SET n = 1; ALTER TABLE t DROP n")]
-    [InlineData(Keyed + "ALTER TABLE t ADD n int GENERATED ALWAYS AS (id) STORED;", "ALTER TABLE t ALTER n DROP EXPRESSION")]
+    [InlineData(Keyed, "ALTER TABLE t ADD n int GENERATED ALWAYS AS (id) STORED")]
     [InlineData(Partitioned, "ALTER TABLE t ADD n int DEFAULT 5")]
     [InlineData(Keyless, "ALTER TABLE t ADD n int DEFAULT 5")]
     public async Task An_alteration_that_gives_rows_values_republishes_them(string table, string sql)

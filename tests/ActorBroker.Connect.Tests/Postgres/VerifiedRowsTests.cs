@@ -40,7 +40,7 @@ public sealed class VerifiedRowsTests(PostgresServer server, SharedHarness share
         using var records = new ChangeRecords(connector, settings, new PostgresDialect("db", hasTextDomains: false));
         var capture = new ChangeCapture(connector, settings, records, new(StoredState.Empty));
         var table = (await new TableSelection(database, settings).FindAsync("t", default))[0];
-        table = await table.DescribeAsync(database, "none", new(database, settings), default);
+        table = await table.DescribeAsync(database, settings, new(database, settings), default);
         var type = table.Columns[1].Type;
         table.Columns[1] = table.Columns[1] with { Type = type with { Parse = _ => type.Parse(published) } };
         var rows = await PostgresVerifier.RowsAsync(database, table, isTyped: true, default).ToListAsync();
