@@ -41,6 +41,9 @@ internal sealed class NameCheck
 
     public bool IsOpen => _open.Count > 0;
 
+    /// <summary>Whether the observed records must wait, unless an earlier run or other records have the names.</summary>
+    public bool MayHold => _hasRows && IsOpen;
+
     /// <summary>Why rows with the fields that were seen must wait; null if all names have matched.</summary>
     public string? Problem => !IsOpen ? null : "no record is passed on, because " + string.Join("; and ", _open.GroupBy(each => each.Rule)
         .Select(open => $"the setting {open.Key.Setting} names {string.Join(", ", open.Select(each => each.Name))}, but the fields are "
@@ -82,7 +85,7 @@ internal sealed class NameCheck
     /// <exception cref="ConnectorException">They have values, and a name has not matched.</exception>
     public async ValueTask RequireAsync(StateChanges? offsets, CancellationToken ct)
     {
-        var mayHold = _hasRows && IsOpen;
+        var mayHold = MayHold;
         _hasRows = false;
         if (Resources is null || (!mayHold && _unstored.Count == 0)) return;
         foreach (var entry in _unstored.Where(_ => offsets is not null)) offsets![entry] = true;

@@ -40,6 +40,9 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     /// <inheritdoc cref="SinkConnector.Modes"/>
     public TopicModes? Modes { get; init; }
 
+    /// <summary>Null outside a run, where nothing is held back.</summary>
+    public SinkSamples? Samples { get; init; }
+
     /// <summary>The most records that the next batch should have.</summary>
     public int RecordsMax => keepsRows && common.Transforms is { MovesRows: true, RoutesByField: true }
         ? RemovalsMax / (_routes.Count == 0 ? RoutesMax : _routes.Values.Max(targets => targets.Count) + 1)
@@ -85,6 +88,7 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
             }
         }
 
+        if (common.Transforms.Names.MayHold && Samples is not null) await ObserveSamplesAsync(Samples, ct);
         await common.Transforms.Names.RequireAsync(offsets: null, ct);
         return accepted;
     }
@@ -93,6 +97,21 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
     public ValueTask<TopicMode> DecideModeAsync(string topic, List<Record> records, StateEditor sinkState, CancellationToken ct) =>
         Modes!.DecideAsync(topic, sinkState, common, needsKey => FindFirstAsync(
             records.Where(record => record.Topic == topic && record.Value is not null && (record.Key is not null || !needsKey)), ct), ct);
+
+    private async Task ObserveSamplesAsync(SinkSamples samples, CancellationToken ct)
+    {
+        await foreach (var record in samples.ReadAsync(ct).TakeWhile(_ => common.Transforms.Names.IsOpen))
+        {
+            try
+            {
+                common.Transforms.Observe(await DecodeAsync(record, ct));
+            }
+            catch (Exception cause) when (cause is FormatException || cause == _registryFailure)
+            {
+                // The record fails again in its own batch, and is reported then.
+            }
+        }
+    }
 
     /// <summary>Skips the records that will be dead letters, because they say nothing about their topic.</summary>
     private async ValueTask<FirstRecord> FindFirstAsync(IEnumerable<Record> records, CancellationToken ct)
@@ -125,11 +144,9 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         var isRow = keepsRows && eventMode is null;
         if (isRow && MovesWithinTarget(record)) return;
         var transforms = common.Transforms;
-        var (key, value) = (await DecodeKeyAsync(record, ct), await DecodeAsync(record, isKey: false, ct));
-        var row = new TransformRecord(record.Topic, record.Key, record.Value, record.Headers)
+        var original = await DecodeAsync(record, ct);
+        var row = original with
         {
-            TypedKey = key,
-            TypedValue = value,
             IsRow = isRow && transforms.MovesRows,
             IsOfRowTopic = _isRowTopic.GetValueOrDefault(record.Topic),
         };
@@ -141,7 +158,8 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         if (eventMode is not null)
         {
             var hidesKey = transforms.ChangesRows && decoded.Key is not null
-                && EventRows.RevealsValue(decoded.Key, DecodedRecord.Of(null, null, record.Value, value).Value, decoded.Value);
+                && EventRows.RevealsValue(
+                    decoded.Key, DecodedRecord.Of(null, null, record.Value, original.TypedValue).Value, decoded.Value);
             decoded = decoded with { Mode = eventMode, HidesKey = hidesKey };
         }
 
@@ -199,6 +217,13 @@ internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool
         return known.Count <= RoutesMax ? [row.Topic] : throw new ConnectorException(
             $"{partition} is routed to more than {RoutesMax} targets: route by a field with fewer values, and reset the offsets");
     }
+
+    private async ValueTask<TransformRecord> DecodeAsync(Record record, CancellationToken ct) =>
+        new(record.Topic, record.Key, record.Value, record.Headers)
+        {
+            TypedKey = await DecodeKeyAsync(record, ct),
+            TypedValue = await DecodeAsync(record, isKey: false, ct),
+        };
 
     private async ValueTask<TypedValue?> DecodeKeyAsync(Record record, CancellationToken ct)
     {

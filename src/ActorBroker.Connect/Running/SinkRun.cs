@@ -17,8 +17,12 @@ internal sealed class SinkRun(
 
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = workerContext.Options.Clock;
-    private readonly SinkInput _input =
-        new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows) { Modes = sink.Modes };
+    private readonly SinkInput _input = new(new RecordCodecs(workerContext.Client), common, sink.DecodesRecords, sink.KeepsCurrentRows)
+    {
+        Modes = sink.Modes,
+        Samples = new(workerContext.Client, common, transactions),
+    };
+
     private readonly SinkOffsets _offsets = new(transactions, copies, workerContext.Options.Clock);
 
     private SinkChecks Checks => field ??= new(workerContext, sink, common, transactions, _offsets);

@@ -17,7 +17,7 @@ public sealed class JsonNullTests(PostgresServer server, TablesHarness shared) :
         """;
 
     /// <summary>The source has renamed <c>a</c> to <c>b</c>.</summary>
-    private static readonly string[] SinkRules = ["rename.b=doc/~", "pick=id,n,b,pin", "mask=pin"];
+    private static readonly string[] SinkRules = ["rename.b=doc/~", "pick=id,n?,b,pin", "mask=pin"];
 
     private ConnectHarness Harness => shared.Harness;
 

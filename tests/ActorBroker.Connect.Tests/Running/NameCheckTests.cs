@@ -96,6 +96,21 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
     }
 
     [Fact]
+    public async Task A_sink_finds_a_name_in_a_topic_that_has_nothing_new()
+    {
+        await Harness.ProduceAsync("shop.customers", (null, Ada));
+        await Harness.ProduceAsync("shop.orders", (null, """{"total":1}"""));
+        await using var server = await WebServer.StartAsync(_ => new(204));
+        await using var user = await RemedyDriver.StartSinkAsync(Harness, "shop", "http", $"to={server.Address}");
+        await user.StatusAsync(status => status is { Records: 2, Lag.Amount: 0 });
+
+        await user.RunAsync("restart", "--set", "mask=email");
+        await Harness.ProduceAsync("shop.orders", (null, """{"total":2}"""));
+
+        Assert.Equal(0, (await user.StatusAsync(status => status.Records + status.Failures > 0)).Failures);
+    }
+
+    [Fact]
     public async Task A_sink_passes_a_tombstone_and_holds_its_first_row_back()
     {
         var compacted = new Dictionary<string, string> { ["cleanup.policy"] = "compact" };
