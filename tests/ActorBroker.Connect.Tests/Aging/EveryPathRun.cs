@@ -91,7 +91,11 @@ internal sealed class EveryPathRun(ConnectHarness harness)
         }
 
         var statuses = await harness.Catalog.ReadStatusesAsync();
-        foreach (var connector in _connectors.Values) Note(connector.Name, ComplaintOf(connector, statuses.GetValueOrDefault(connector.Name)));
+        foreach (var connector in _connectors.Values)
+        {
+            Note(connector.Name, ComplaintOf(connector, statuses.GetValueOrDefault(connector.Name)));
+        }
+
         return problems;
 
         void Note(string subject, string? problem)
