@@ -182,8 +182,7 @@ public sealed class ScanRemedyTests(SharedHarness shared) : SqliteScanTest(share
         await FillAsync(40);
         await CreateAsync("tables=items");
         await Scan.ScanAsync("items");
-        await Scan.Operator.ResetAsync();
-        await Scan.ScanAsync("items");
+        await ChangeAsync("UPDATE items SET name = hex(zeroblob(10000000)) WHERE id = 1");
         await ChangeAsync("DELETE FROM items");
 
         await Scan.Operator.FollowAsync("To keep the copy as it is");
