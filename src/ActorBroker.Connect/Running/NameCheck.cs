@@ -47,7 +47,8 @@ internal sealed class NameCheck
     /// <summary>Why rows with the fields that were seen must wait; null if all names have matched.</summary>
     public string? Problem => !IsOpen ? null : "no record is passed on, because " + string.Join("; and ", _open.GroupBy(each => each.Rule)
         .Select(open => $"the setting {open.Key.Setting} names {string.Join(", ", open.Select(each => each.Name))}, but the fields are "
-            + $"{open.Key.ListSeen()}: correct the name, or write {open.First().Name}{FieldList.OptionalMark} if the field may be absent"));
+            + $"{open.Key.ListSeen()}: correct the name, or write {open.First().Name}{FieldList.OptionalMark} if the field may be absent"
+            + (open.Key.Matches == Masks ? ", and mask each of those fields that has its values under another name" : "")));
 
     /// <summary>Takes note of a record that is about to be passed on.</summary>
     public void Observe(RecordFields record)

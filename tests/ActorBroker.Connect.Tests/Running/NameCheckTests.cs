@@ -45,7 +45,8 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
 
         await File.WriteAllTextAsync(file, second);
         await user.ExpectAsync($".{format}: no record is passed on, because the setting mask names email, but the fields are id, E-Mail");
-        await user.RunAsync("restart", "--set", "mask=E-Mail");
+        await user.ExpectAsync("mask each of those fields that has its values under another name");
+        await user.RunAsync("restart", "--set", "mask=email?,E-Mail");
 
         Assert.Equal(
             ["""{"id":"1","email":"***"}""", """{"id":"2","E-Mail":"***"}"""],

@@ -150,7 +150,8 @@ public sealed class ScanServerTests : IAsyncLifetime
         Assert.Equal(["id=1 small=0"], await converted.CopyAsync("items"));
     }
 
-    /// <summary>The keys are long, so that few rows outgrow the memory of the worker's temporary files.</summary>
+    /// <summary>The keys are long, so that few rows outgrow the memory of the worker's temporary files. A short range does
+    /// not.</summary>
     [SkippableTheory]
     [InlineData(false, "tables=items", "cannot use its temporary file of row hashes")]
     [InlineData(true, "tables=items", "cannot use its temporary file of row hashes")]
@@ -168,7 +169,7 @@ public sealed class ScanServerTests : IAsyncLifetime
         await worker.StartAsync(ScanDatabase.Firebird);
         disk.Fill();
 
-        (await _scan.TryCreateAsync(database.From, setting, "key=k")).Ok();
+        (await _scan.TryCreateAsync(database.From, setting, "key=k", "chunk-rows=100")).Ok();
 
         var error = await _scan.Operator.ExpectAsync(part);
         Assert.Contains($"Free some space in {disk.Path}, or start the worker with TMPDIR", error, StringComparison.Ordinal);
