@@ -7,6 +7,7 @@ namespace ActorBroker.Log;
 internal readonly ref struct ErasureBatch
 {
     private const int HeaderBytes = 18, HashBytes = 12, PairBytes = HashBytes + sizeof(long), KeyBytes = 3 * PairBytes;
+    private const long RecordSeed = 0x7265_636F_7264;
 
     private readonly ReadOnlySpan<byte> _keys;
 
@@ -27,6 +28,14 @@ internal readonly ref struct ErasureBatch
 
     /// <summary>The 96 bits of a key's hash that the log stores.</summary>
     public static UInt128 HashOf(ReadOnlySpan<byte> key) => XxHash128.HashToUInt128(key) & new UInt128(ulong.MaxValue, uint.MaxValue);
+
+    /// <summary>Stands for one record, whatever its key. The seed keeps it apart from a key that has the offset's bytes.</summary>
+    public static UInt128 HashOfRecord(long offset)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, offset);
+        return XxHash128.HashToUInt128(bytes, RecordSeed) & new UInt128(ulong.MaxValue, uint.MaxValue);
+    }
 
     /// <param name="batch">Whole.</param>
     public static bool TryRead(BatchView batch, out ErasureBatch erasure)
