@@ -18,6 +18,9 @@ public readonly record struct OffsetSpec
     /// <summary>The first offset of an open transaction, or else the end offset.</summary>
     internal static OffsetSpec CommittedEnd { get; } = Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
 
+    /// <summary>An offset from which on the log has no erasure.</summary>
+    internal static OffsetSpec ErasuresEnd { get; } = new(KeyNames.ErasuresEndTimestamp);
+
     /// <summary>With <see cref="IsolationLevel.ReadCommitted"/> a partition ends where the first undecided transaction begins.</summary>
     public IsolationLevel IsolationLevel { get; init; }
 

@@ -25,6 +25,10 @@ internal static class KeyNames
     /// <summary>The limit of keys that one request erases, and of those in one call of a client.</summary>
     public const int ErasedPerRequestMax = 1000, ErasedPerCallMax = 100_000;
 
+    /// <summary>As the timestamp of a ListOffsets request: asks where a partition's last erasure ends. Kafka counts its own special values
+    /// down from -1.</summary>
+    public const long ErasuresEndTimestamp = -1001;
+
     /// <summary>The key of a database source's truncate event. It names no row, and is written to every partition.</summary>
     public static ReadOnlySpan<byte> TruncateKey => "{}"u8;
 

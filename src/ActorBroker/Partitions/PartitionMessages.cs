@@ -221,6 +221,9 @@ internal enum OffsetQuery
 
     /// <summary>The first offset that is not uploaded yet.</summary>
     EarliestPendingUpload,
+
+    /// <summary>An offset from which on the log has no erasure.</summary>
+    ErasuresEnd,
 }
 
 /// <summary>Command: find an offset. Answered by <see cref="OffsetFound"/> or <see cref="FetchRefused"/>.</summary>

@@ -114,6 +114,7 @@ internal sealed record PassivatedLog(
             OffsetQuery.Earliest when TieredLogStart != Start => new OffsetFound(request.Id, TieredLogStart, -1, LeaderEpoch.None),
             OffsetQuery.Earliest or OffsetQuery.EarliestLocal => new OffsetFound(request.Id, Start, -1, StartEpoch),
             OffsetQuery.LastTiered or OffsetQuery.EarliestPendingUpload => OffsetLookup.FindTiered(request, Remote),
+            OffsetQuery.ErasuresEnd => End == Offset.Zero ? new OffsetFound(request.Id, End, -1, LeaderEpoch.None) : null,
             _ => TieredLogStart == End ? new OffsetFound(request.Id, Offset.None, -1, LeaderEpoch.None) : null,
         };
     }

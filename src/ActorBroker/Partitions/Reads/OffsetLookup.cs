@@ -20,6 +20,8 @@ internal static class OffsetLookup
             OffsetQuery.Earliest => new OffsetFound(command.Id, tier.Start, -1, startEpoch),
             OffsetQuery.EarliestLocal => new OffsetFound(command.Id, localStart, -1, log.EpochAt(localStart)),
             OffsetQuery.LastTiered or OffsetQuery.EarliestPendingUpload => FindTiered(command, tier.Root),
+            OffsetQuery.ErasuresEnd =>
+                new OffsetFound(command.Id, Offset.Max(log.Erasures.End, new(tier.Root?.Erasure.Wanted ?? 0)), -1, LeaderEpoch.None),
             OffsetQuery.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, localStart, end), out unreadable),
             OffsetQuery.MaxTimestamp => Hit(command, log.FindMaxTimestamp(localStart, end), out unreadable),
         };

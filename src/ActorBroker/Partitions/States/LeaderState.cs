@@ -240,7 +240,8 @@ internal sealed class LeaderState : IActiveState
         && Refusals.Refuse(message, sender, _self, AppendError.NotLeader, FetchError.NotLeader);
 
     /// <summary>A client may have found the route before the deletion.</summary>
-    private bool RefuseWhileHidden(object message, IActorRef sender) => Topic.IsHidden && message is Append or Fetch or DeleteRecords
+    private bool RefuseWhileHidden(object message, IActorRef sender) =>
+        Topic.IsHidden && message is Append or Fetch { DelayedRecords: 0 } or DeleteRecords
         && Refusals.Refuse(message, sender, _self, AppendError.NotLeader, FetchError.NotLeader);
 
     private bool HandleWrite(object message, IActorRef sender)

@@ -192,7 +192,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             };
             var name = new TopicPartition(topic, partition.Key.Partition);
             var route = error == ErrorCode.None
-                ? request.Node.Partitions.FindLeader(name) ?? RackAwareReplicaSelector.FindFollower(request.Node, name, body.RackId)
+                ? FindLeader(name) ?? RackAwareReplicaSelector.FindFollower(request.Node, name, body.RackId)
                 : null;
             if (hasTopicId && route?.TopicId != partition.Key.TopicId)
             {
@@ -209,6 +209,10 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     Offset.None);
             }
         }
+
+        /// <summary>A table's writer also reads the erasures of a topic in the trash, with the fetch of a copy.</summary>
+        private PartitionRoute? FindLeader(TopicPartition name) =>
+            body.DelayedRecords == 0 ? request.Node.Partitions.FindLeader(name) : request.Node.Partitions.FindAnyLeader(name);
 
         private bool MayRead(string topic)
         {

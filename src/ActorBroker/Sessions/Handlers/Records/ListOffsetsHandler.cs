@@ -38,6 +38,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
         EarliestLocal => OffsetQuery.EarliestLocal,
         LastTiered => OffsetQuery.LastTiered,
         EarliestPendingUpload => OffsetQuery.EarliestPendingUpload,
+        KeyNames.ErasuresEndTimestamp => OffsetQuery.ErasuresEnd,
         _ => null,
     };
 
@@ -62,7 +63,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
         private Result Find(TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsRequest body)
         {
             var result = new Result { PartitionIndex = name.Partition };
-            if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route) return NotServed(result, name);
+            if (Request.Node.Partitions.FindAnyLeader(name) is not { ServesReaders: true } route) return NotServed(result, name);
             if (LookupFor(wanted.Timestamp) is not { } lookup) return Invalid(result, $"{name}: unsupported timestamp {wanted.Timestamp}");
             return Send(result, route.Actor, id => new FindOffset(id, lookup, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
             {
