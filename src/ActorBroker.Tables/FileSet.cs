@@ -15,6 +15,7 @@ internal sealed class FileSet(TableFolder folder)
     private readonly HashSet<int> _largeNumbers = [];
     private readonly List<TableFile> _removed = [];
     private List<Manifest> _manifests = [];
+    private bool _omitsRemoved;
 
     public IEnumerable<TableFile> All => _files.Values;
 
@@ -88,18 +89,24 @@ internal sealed class FileSet(TableFolder folder)
         if (_deletesByTarget.Remove(file.Path, out var deletes)) Remove(deletes);
     }
 
+    /// <summary>Makes the next snapshot's manifests name only live files. The entry of a removed one has its partition value, which may be
+    /// that of an erased row.</summary>
+    public void ForgetRemoved() => _omitsRemoved = true;
+
     /// <param name="hasPromotions">Whether a column's type was promoted. All bounds are then rewritten, because PyIceberg cannot read
     /// bounds that are encoded in the old type.</param>
     /// <returns>The URL of the snapshot's manifest list.</returns>
     public async Task<string> WriteAsync(TableMetadata table, long snapshotId, bool hasPromotions, CancellationToken ct)
     {
         if (hasPromotions) _manifestsToRewrite.UnionWith(_manifests.Where(manifest => !manifest.HasDeletes || manifest.Spec != 0));
+        if (_omitsRemoved) _manifestsToRewrite.UnionWith(_manifests);
         foreach (var spec in table.Specs)
         {
             await RewriteAsync(new(table, snapshotId, spec, HasDeletes: false), ct);
             await RewriteAsync(new(table, snapshotId, spec, HasDeletes: true), ct);
         }
 
+        _omitsRemoved = false;
         _removed.Clear();
         _added.Clear();
         _manifestsToRewrite.Clear();
@@ -113,7 +120,13 @@ internal sealed class FileSet(TableFolder folder)
     private void Track(TableFile file)
     {
         _largeNumbers.UnionWith(file.Statistics.Where(each => IsLarge(each.Lower) || IsLarge(each.Upper)).Select(each => each.Id));
-        _files.Add(file.Path, file = file with { Statistics = [] });
+        var times = file.Statistics.FirstOrDefault(each => each.Id == IcebergSchema.TimestampId);
+        _files.Add(file.Path, file = file with
+        {
+            Statistics = [],
+            OldestMicroseconds = times?.Lower is { } oldest ? BitConverter.ToInt64(oldest) : null,
+            NewestMicroseconds = times is { Nulls: 0, Upper: { } newest } ? BitConverter.ToInt64(newest) : null,
+        });
         if (file.ReferencedDataFile is not null) _deletesByTarget.Add(file.ReferencedDataFile, file);
     }
 
@@ -128,10 +141,13 @@ internal sealed class FileSet(TableFolder folder)
             if (old.LiveFiles == ManifestFilesMax && !_manifestsToRewrite.Contains(old)) continue;
             if (entries.Count >= EntriesInMemoryMax) await FlushAsync(group, entries, ct);
             _manifests.Remove(old);
-            entries.AddRange(ManifestFormat.ReadLiveEntries(await folder.ReadAsync(old.Path, ct)).Select(entry =>
-                _files.ContainsKey(entry.File.Path)
-                    ? entry with { Status = EntryStatus.Existing }
-                    : entry with { Status = EntryStatus.Deleted, SnapshotId = snapshotId }));
+            foreach (var entry in ManifestFormat.ReadLiveEntries(await folder.ReadAsync(old.Path, ct)))
+            {
+                // A removed file's bounds are values of rows that may be gone.
+                var (_, _, sequence, file) = entry;
+                if (_files.ContainsKey(file.Path)) entries.Add(entry with { Status = EntryStatus.Existing });
+                else if (!_omitsRemoved) entries.Add(new(EntryStatus.Deleted, snapshotId, sequence, file with { Statistics = [] }));
+            }
         }
 
         await FlushAsync(group, entries, ct);

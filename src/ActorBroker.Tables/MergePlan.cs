@@ -44,6 +44,14 @@ internal static class MergePlan
     /// <summary>Whether these files are as much as one step should rewrite.</summary>
     public static bool IsFull(List<TableFile> step) => step.Count >= FilesMax || step.Sum(WeightOf) >= WeightMax;
 
+    /// <summary>As many of the files as one step should rewrite.</summary>
+    public static List<TableFile> FirstStepOf(IEnumerable<TableFile> files)
+    {
+        List<TableFile> step = [];
+        foreach (var file in files.TakeWhile(_ => !IsFull(step))) step.Add(file);
+        return step;
+    }
+
     private static (int, PartitionValue) PartitionOf(TableFile file) => (file.Spec, file.Partition);
 
     private static long WeightOf(TableFile file) => file.Bytes + (file.Rows * RowWeight);

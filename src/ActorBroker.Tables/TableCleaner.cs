@@ -6,15 +6,18 @@ namespace ActorBroker.Tables;
 /// that has been fenced.</summary>
 internal static class TableCleaner
 {
-    /// <summary>The maximum number of files that one pass deletes. The next pass finds the rest.</summary>
+    /// <summary>The maximum number of file names that are listed before they are deleted.</summary>
     private const int FilesMax = 100_000;
 
     /// <param name="delay">Queries that began with an earlier version get this long to finish.</param>
-    public static async Task CleanAsync(TableFolder folder, TableCommit committed, TimeSpan delay, TimeProvider clock, CancellationToken ct)
+    /// <returns>The version's metadata.</returns>
+    public static async Task<TableMetadata> CleanAsync(
+        TableFolder folder, TableCommit committed, TimeSpan delay, TimeProvider clock, CancellationToken ct)
     {
         await Task.Delay(delay, clock, ct);
         HashSet<string> referenced = [committed.MetadataUrl];
-        foreach (var list in new TableMetadata(JsonNode.Parse(committed.Metadata)!).ManifestLists)
+        var metadata = new TableMetadata(JsonNode.Parse(committed.Metadata)!);
+        foreach (var list in metadata.ManifestLists)
         {
             referenced.Add(list);
             foreach (var manifest in ManifestFormat.ReadList(await folder.ReadAsync(list, ct)).Where(each => referenced.Add(each.Path)))
@@ -26,6 +29,7 @@ internal static class TableCleaner
 
         var version = TableFolder.VersionOf(committed.MetadataUrl);
         var unreferenced = folder.ListAsync(ct).Where(url => TableFolder.VersionOf(url) <= version && !referenced.Contains(url));
-        await folder.DeleteAsync(await unreferenced.Take(FilesMax).ToListAsync(ct), ct);
+        await foreach (var urls in unreferenced.Chunk(FilesMax)) await folder.DeleteAsync(urls, ct);
+        return metadata;
     }
 }

@@ -4,16 +4,18 @@ using ActorBroker.Connect;
 using ActorBroker.Connect.Running;
 using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
+using ActorBroker.Tables.Forgetting;
 
 namespace ActorBroker.Tables;
 
-/// <summary>The connector of one topic's table. It has no settings of its own beyond that topic.</summary>
+/// <summary>The connector of one topic's table. Its settings name that topic, and the table that a rebuild may discard.</summary>
 internal sealed class TableConnector(ConnectorContext context, TableContext tableContext) : SelfRunningConnector
 {
     private const string TopicSetting = "topic", TopicIdSetting = "topic-id";
     private const string Explanation = $"nodes create this connector for a topic with {TableNames.Enable}=true";
     private readonly string _topic = context.Settings.Text(TopicSetting, Explanation);
     private readonly Guid _topicId = Guid.Parse(context.Settings.Text(TopicIdSetting, Explanation));
+    private readonly TableRebuild _rebuild = new(tableContext, context, context.Settings.OptionalText(TableRebuild.DiscardSetting));
 
     public static ConnectOptions AddTo(ConnectOptions options, TableContext? tableContext) =>
         TableContent.AddTo(options, tableContext).WithKind(TableNames.Kind, context => new TableConnector(
@@ -38,14 +40,14 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
     {
         // A second connector for the topic would let retention delete records that the first one's table still needs.
         if (context.Name != TableNames.ConnectorOf(_topic, _topicId)) throw new ConnectorException($"only {Explanation}");
-        await log.CommitAsync([], [], [], 0, ct);
-        await using var run = new TableRun(tableContext, context, log, new(Worker));
+
+        // A rebuild may still be refused, and the reset is undone only if the connector has not been reported as running.
+        if (log.State[TableWriterState.Metadata] is not null || await FindAnyAsync(ct) is null) await log.CommitAsync([], [], [], 0, ct);
+        await using var run = new TableRun(tableContext, context, log, new(Worker), _rebuild);
         while (true)
         {
             if (tableContext.WhyUnusable?.Invoke() is { } problem) throw new ConnectorException(problem);
-            var pause = await FindAsync(ct) is (var topic, { IsEnabled: true } options)
-                ? await run.StepAsync(topic, options, ct)
-                : TableRun.Poll;
+            var pause = await FindAnyAsync(ct) is var (topic, options) ? await run.StepAsync(topic, options, ct) : TableRun.Poll;
             await Task.Delay(pause, context.Clock, ct);
         }
     }
@@ -56,7 +58,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         if (await FindAsync(ct) is not var (topic, options))
         {
             // The second search finds a topic that was undeleted after the first.
-            var alarm = await IsHiddenAsync(ct) || await FindAsync(ct) is not null
+            var alarm = await FindHiddenAsync(ct) is not null || await FindAsync(ct) is not null
                 ? null
                 : $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
             return new(new(0, Unit, alarm), state) { IsDisabled = true };
@@ -69,11 +71,26 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         return new(lag, state, options.CommitInterval) { Losses = KnownLosses.AlarmOf(context.Name, state) };
     }
 
-    public override Task RemoveAsync(CancellationToken ct) => tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);
+    public override async Task RemoveAsync(CancellationToken ct)
+    {
+        await tableContext.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);
 
-    /// <summary>Whether the topic is in the trash. Its table continues after an undelete, and may have the only copy of old rows.</summary>
-    private async Task<bool> IsHiddenAsync(CancellationToken ct) =>
-        await context.Client.Admin.FindTopicAsync(TrashNames.HiddenNameOf(_topic, _topicId), ct) is not null;
+        // Otherwise erasures would wait for the dropped table.
+        if (await FindAnyAsync(ct) is not var (topic, _)) return;
+        await context.Client.Admin.AlterConfigsAsync(topic.Name, new Dictionary<string, string> { [TableNames.Offsets] = "" }, ct: ct);
+    }
+
+    private async Task<(TopicDescription Topic, TableOptions Options)?> FindAnyAsync(CancellationToken ct)
+    {
+        if (await FindAsync(ct) is { } live) return live;
+        if (await FindHiddenAsync(ct) is not { } hidden) return null;
+        var options = await TableOptions.ReadAsync(context.Client.Admin, hidden.Name, _topicId, ct);
+        return (hidden, options with { Topic = _topic, IsEnabled = false });
+    }
+
+    /// <summary>Finds the topic in the trash. Its table continues after an undelete, and may have the only copy of old rows.</summary>
+    private Task<TopicDescription?> FindHiddenAsync(CancellationToken ct) =>
+        context.Client.Admin.FindTopicAsync(TrashNames.HiddenNameOf(_topic, _topicId), ct);
 
     private async Task<(TopicDescription Topic, TableOptions Options)?> FindAsync(CancellationToken ct) =>
         await context.Client.Admin.FindTopicAsync(_topic, ct) is { } topic && topic.Id == _topicId

@@ -10,6 +10,12 @@ internal sealed record TableFile(string Path, int Spec, PartitionValue Partition
     /// <summary>Kept in memory only until the file is in a manifest.</summary>
     public IReadOnlyList<ColumnStatistics> Statistics { get; init; } = [];
 
+    /// <summary>The earliest <c>_timestamp</c> in the file; null if no row has one.</summary>
+    public long? OldestMicroseconds { get; init; }
+
+    /// <summary>The latest <c>_timestamp</c> in the file; null unless all rows have one.</summary>
+    public long? NewestMicroseconds { get; init; }
+
     /// <summary>In upsert mode, the object with the <see cref="RowKey"/> of each row. Only the writer reads it.</summary>
     public string KeysPath => $"{Path}.keys";
 }

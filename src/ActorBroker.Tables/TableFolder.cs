@@ -23,6 +23,10 @@ internal sealed class TableFolder(IObjectStore store, string location, Guid writ
         url[(url.LastIndexOf('/') + 1)..].Split('-') is [{ Length: 10 } digits, { Length: 32 }, ..]
         && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : long.MaxValue;
 
+    /// <summary>Whether a folder of the store is that of another table of the same connector.</summary>
+    public bool IsOtherBuild(string folder) =>
+        NameOf(location) is var own && folder != own && folder.Split('/').SkipLast(1).SequenceEqual(own.Split('/').SkipLast(1));
+
     /// <returns>The new file's URL.</returns>
     public async Task<string> AddAsync(string folder, string ending, Stream content, CancellationToken ct)
     {

@@ -32,10 +32,15 @@ internal sealed record TableOptions(string Topic, Guid TopicId, TableLayout Layo
 {
     public bool IsEnabled { get; init; }
 
+    public bool IsIndexed { get; init; }
+
     /// <summary>The setting that partitions new files by a column: <c>COLUMN</c> or <c>UNIT(COLUMN)</c>.</summary>
     public string PartitionBy { get; init; } = "";
 
     public TimeSpan CommitInterval { get; init; }
+
+    /// <summary>The age from which rows are removed; null if they stay.</summary>
+    public TimeSpan? Retention { get; init; }
 
     public TimeSpan SnapshotRetention { get; init; }
 
@@ -62,6 +67,8 @@ internal sealed record TableOptions(string Topic, Guid TopicId, TableLayout Layo
         return new(topic, topicId, layout)
         {
             IsEnabled = bool.Parse(Text(TableNames.Enable, "false")),
+            IsIndexed = bool.Parse(Text(KeyNames.Index, "false")),
+            Retention = Duration(TableNames.Retention) is { Ticks: > 0 } retention ? retention : null,
             PartitionBy = Text(TableNames.PartitionBy),
             CommitInterval = Duration(TableNames.CommitInterval),
             SnapshotRetention = Duration(TableNames.SnapshotRetention),

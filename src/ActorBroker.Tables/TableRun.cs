@@ -1,37 +1,41 @@
 using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Running;
+using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
+using ActorBroker.Tables.Forgetting;
 
 namespace ActorBroker.Tables;
 
-/// <summary>Decides when a table takes records, merges files, and lets the topic's retention delete the records that it has stored. Commits
-/// each version.</summary>
+/// <summary>Decides when a table takes records, merges files, applies erasures, removes old rows, and lets the topic's retention delete
+/// the records that it has stored. Commits each version.</summary>
 /// <remarks>A commit writes the metadata's URL and the dead letters in one Kafka transaction, so a fenced worker cannot commit.
 /// Records wait in the log until their commit is due, and take no memory meanwhile.</remarks>
-internal sealed class TableRun(TableContext tableContext, ConnectorContext context, ConnectorTransactions log, TopicSources sources)
+internal sealed class TableRun(
+    TableContext tableContext, ConnectorContext context, ConnectorTransactions log, TopicSources sources, TableRebuild rebuild)
     : IAsyncDisposable
 {
     public static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
-
-    /// <summary>The offsets up to which retention may delete are updated only once in this many commit intervals, because that changes the
-    /// cluster's metadata.</summary>
-    private const int IntervalsPerRelease = 5;
 
     private static readonly TimeSpan MetadataCheckInterval = TimeSpan.FromMinutes(5);
     private readonly StoredTables _stored = new(tableContext.Store, context.Name);
     private readonly RecordCodecs _codecs = new(context.Client);
     private readonly TableBackground _background = new(tableContext, context.Clock);
+    private readonly TableHold _hold = new(context.Client.Admin, context.Clock);
 
     /// <summary>The <see cref="KnownLosses"/> for the next commit, by cause.</summary>
     private readonly Dictionary<string, string> _losses = [];
     private TableWriter? _table;
+    private TableErasures? _erasures;
     private long? _caughtUpAt;
-    private long? _releasedAt;
     private long? _metadataCheckedAt;
     private long _batchRecords = 100_000;
     private bool _mayNeedMerge = true;
+
+    /// <summary>Whether the store may still have files with erased rows, which no version needs.</summary>
+    private bool _needsPurge;
 
     private string Rebuild => $"{KnownLosses.ResetCommand(context.Name)} builds a new table";
 
@@ -40,36 +44,95 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
     private string AheadAlarm =>
         $"the table was ahead of the log, and skips new records at those offsets. After an unclean leader election, {Rebuild}";
 
+    /// <param name="topic">Has its hidden name if it is in the trash. Its table then only applies erasures.</param>
     /// <returns>The pause before the next step.</returns>
     public async Task<TimeSpan> StepAsync(TopicDescription topic, TableOptions options, CancellationToken ct)
     {
-        var table = await OpenAsync(options, ct);
-        var version = table.Version;
-        await PublishRetentionOffsetsAsync(table, options, ct);
+        var table = await OpenAsync(topic, options, ct);
+        var (version, erasures, isDeleted) = (table.Version, ErasuresOf(table, options), topic.Name != options.Topic);
         var (startedAt, isDue) = (context.Clock.GetTimestamp(), HasPassed(_caughtUpAt, options.CommitInterval));
-        var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
-        if (TableTail.LagOf(ends, table.Offsets) > 0) await ReportLostRecordsAsync(table, topic, options, ct);
-        if (TableTail.LagOf(table.Offsets, ends) >= (isDue ? 1 : _batchRecords))
+        var ends = await EndsAsync(topic, options, ct);
+        await erasures.NoticeAsync(topic, options, ends, ct);
+        var isPurged = !_needsPurge && !_background.IsPurging;
+        if (isPurged) await _hold.StoreAsync(topic.Name, options, erasures.DoneOffsets, ct);
+        var takesAny = isDue || erasures.AwaitsRecords;
+        if (options.IsEnabled && await CatchUpAsync(table, topic, options, ends, takesAny, ct)) _caughtUpAt = startedAt;
+
+        var isErasing = isPurged && erasures.HasStep;
+        if (isErasing) await EraseAsync(table, erasures, topic.Name, options, ct);
+        if (_needsPurge) await BeginPurgeAsync(table, options, ct);
+        if (!isDeleted) await MaintainAsync(table, options, isDue, ct);
+        if (!isDeleted || _background.IsPurging)
         {
-            if (await LogRewrites.FindAsync(table, topic, ends, context.Client, context.Clock, ct)) Raise(table.State, "ahead", AheadAlarm);
-            await tableContext.RunLimitedAsync(() => TakeRecordsAsync(table, ends, options, ct), ct);
-            if (TableTail.LagOf(table.Offsets, ends) == 0) _caughtUpAt = startedAt;
+            await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay, publishes: !isDeleted);
         }
 
-        _mayNeedMerge = _mayNeedMerge && table.NeedsMerge;
-        if (_mayNeedMerge) await tableContext.RunLimitedAsync(() => table.MergeAsync(ct), ct);
-        if (_mayNeedMerge || (isDue && table.HasExpiredSnapshots(options.SnapshotRetention))) await CommitAsync(table, options, null, ct);
-        await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
         var alarm = TableAlarms.Join(
             AlarmOf(table, options, ends), _background.Alarm, await AlarmWithRemedyAsync(table, options.Topic, ct));
         await log.CommitAsync([], [], new() { [TableWriterState.Alarm] = alarm }, 0, ct);
-        return table.Version != version ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
+        return table.Version != version || isErasing ? TimeSpan.Zero : options.CommitInterval < Poll ? options.CommitInterval : Poll;
     }
 
     public ValueTask DisposeAsync()
     {
         _table?.Dispose();
         return _background.DisposeAsync();
+    }
+
+    /// <summary>Asking for the last stable offset keeps a partition active, which only a table that takes records needs.</summary>
+    private async Task<long[]> EndsAsync(TopicDescription topic, TableOptions options, CancellationToken ct)
+    {
+        if (options.IsEnabled) return await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
+        TopicPartition[] all = [.. Enumerable.Range(0, topic.Partitions.Length).Select(number => new TopicPartition(topic.Name, number))];
+        var ends = await context.Client.Admin.OffsetsAsync(all, OffsetSpec.Latest, ct: ct);
+        return Array.ConvertAll(all, partition => ends[partition].Offset.Value);
+    }
+
+    private TableErasures ErasuresOf(TableWriter table, TableOptions options)
+    {
+        if (_erasures?.TakesRecords == options.IsEnabled) return _erasures;
+        _needsPurge = !TableHold.HasPassed(options, table.State.LastErasures);
+        return _erasures = new(context.Client.Admin, table, options.IsEnabled);
+    }
+
+    /// <returns>Whether the table has taken records, and has reached the ends.</returns>
+    private async Task<bool> CatchUpAsync(
+        TableWriter table, TopicDescription topic, TableOptions options, long[] ends, bool takesAny, CancellationToken ct)
+    {
+        if (TableTail.LagOf(ends, table.Offsets) > 0) await ReportLostRecordsAsync(table, topic, options, ct);
+        if (TableTail.LagOf(table.Offsets, ends) < (takesAny ? 1 : _batchRecords)) return false;
+        if (await LogRewrites.FindAsync(table, topic, ends, context.Client, context.Clock, ct)) Raise(table.State, "ahead", AheadAlarm);
+        await tableContext.RunLimitedAsync(() => TakeRecordsAsync(table, ends, options, ct), ct);
+        return TableTail.LagOf(table.Offsets, ends) == 0;
+    }
+
+    private async Task EraseAsync(TableWriter table, TableErasures erasures, string topic, TableOptions options, CancellationToken ct)
+    {
+        await tableContext.RunLimitedAsync(async () => _needsPurge = await erasures.StepAsync(topic, ct), ct);
+        _hold.IsUrgent = !erasures.HasStep;
+        if (!_needsPurge && table.HasChanges) await CommitAsync(table, options, null, ct);
+    }
+
+    private async Task BeginPurgeAsync(TableWriter table, TableOptions options, CancellationToken ct)
+    {
+        // The commit comes after the listing. It proves that this worker is not fenced, so no listed table is that of a later reset.
+        var builds = await rebuild.OthersThanAsync(table, ct);
+        await CommitAsync(table, options, null, ct);
+        await _background.BeginPurgeAsync(table.Version!, builds);
+        (_needsPurge, _hold.IsUrgent) = (false, true);
+    }
+
+    private async Task MaintainAsync(TableWriter table, TableOptions options, bool isDue, CancellationToken ct)
+    {
+        if (RowExpiry.NextStep(table, options.Retention, RetentionTime.Of(context.Clock).DeletionMs) is { } expire)
+        {
+            await tableContext.RunLimitedAsync(() => expire(ct), ct);
+        }
+
+        _mayNeedMerge = _mayNeedMerge && table.NeedsMerge;
+        if (_mayNeedMerge) await tableContext.RunLimitedAsync(() => table.MergeAsync(ct), ct);
+        var expiresSnapshots = isDue && table.HasExpiredSnapshots(options.SnapshotRetention);
+        if (table.HasChanges || expiresSnapshots) await CommitAsync(table, options, null, ct);
     }
 
     /// <summary>The status shows a loss until it is accepted. Queries read only the table, which has it as a notice for a day.</summary>
@@ -113,7 +176,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         await CommitAsync(table, options, null, ct);
     }
 
-    private async Task<TableWriter> OpenAsync(TableOptions options, CancellationToken ct)
+    private async Task<TableWriter> OpenAsync(TopicDescription topic, TableOptions options, CancellationToken ct)
     {
         if (tableContext.AfterCommit is not null && HasPassed(_metadataCheckedAt, MetadataCheckInterval))
         {
@@ -126,7 +189,10 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         // A table that has read nothing yet can still follow all settings.
         if (_table is null || (_table.Offsets is [] && !_table.Metadata.Layout.Satisfies(options.Layout)))
         {
-            await CommitAsync(_table = TableWriter.Create(tableContext, options, context.Clock), options, null, ct);
+            var replaced = await rebuild.CheckAsync(topic, options, ct);
+            (_table, _erasures) = (TableWriter.Create(tableContext, options, context.Clock), null);
+            _table.State.Replaced = replaced;
+            await CommitAsync(_table, options, null, ct);
         }
 
         _table.Apply(options);
@@ -201,6 +267,7 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
 
     private async Task CommitAsync(TableWriter table, TableOptions options, TableBatch? batch, CancellationToken ct)
     {
+        _erasures?.StoreProgress();
         var version = await table.PrepareAsync(options.SnapshotRetention, ct);
         StateChanges entries = new()
         {
@@ -221,18 +288,5 @@ internal sealed class TableRun(TableContext tableContext, ConnectorContext conte
         await log.CommitAsync([], batch?.Rejections ?? [], entries, batch?.Accepted ?? 0, ct);
         _mayNeedMerge = true;
         if (tableContext.AfterCommit is not null) await _stored.CopyMetadataAsync(version.MetadataUrl, version.Metadata, ct);
-    }
-
-    /// <summary>Stores the table's offsets in the topic's settings, so that retention may delete the records before them. A fenced worker
-    /// can only set older offsets, which retain more. After a reset of the connector's offsets, this method lowers the setting before the
-    /// new table reads any record.</summary>
-    private async Task PublishRetentionOffsetsAsync(TableWriter table, TableOptions options, CancellationToken ct)
-    {
-        if (!HasPassed(_releasedAt, IntervalsPerRelease * options.CommitInterval)) return;
-        var released = table.Offsets is [] ? "" : $"{options.TopicId:N}/{string.Join(',', table.Offsets.Take(TableNames.PartitionsMax))}";
-        if (released == options.ReleasedOffsets) return;
-        var setting = new Dictionary<string, string> { [TableNames.Offsets] = released };
-        await context.Client.Admin.AlterConfigsAsync(options.Topic, setting, ct: ct);
-        _releasedAt = context.Clock.GetTimestamp();
     }
 }

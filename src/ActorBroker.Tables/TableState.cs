@@ -111,6 +111,30 @@ internal sealed class TableState
     [JsonPropertyName("last-records")]
     public Dictionary<int, RecordStamp> LastRecords { get; init; } = [];
 
+    /// <summary>By partition: the highest offset from which a restore has rewound the table; null if none has.</summary>
+    [JsonPropertyName("rewound-from")]
+    public long[]? RewoundFrom { get; set; }
+
+    /// <summary>By partition: the offset before which the log's erasures have been applied to the current files.</summary>
+    [JsonPropertyName("erasures-applied-to")]
+    public long[]? ErasuresAppliedTo { get; set; }
+
+    /// <summary>By partition: the offset of the last erasure that was applied.</summary>
+    [JsonPropertyName("last-erasures")]
+    public Dictionary<int, long>? LastErasures { get; set; }
+
+    /// <summary>The time of the oldest position delete that <see cref="RewriteBefore"/> does not cover; 0 if there is none.</summary>
+    [JsonPropertyName("deleted-since-ms")]
+    public long DeletedSinceMs { get; set; }
+
+    /// <summary>Data files from table versions before this one are being rewritten without their deleted rows; 0 if none are.</summary>
+    [JsonPropertyName("rewrite-before")]
+    public long RewriteBefore { get; set; }
+
+    /// <summary>The folders of the tables that this rebuild has replaced. Cleanup deletes them.</summary>
+    [JsonPropertyName("replaced")]
+    public string[]? Replaced { get; set; }
+
     public static TableState Parse(string json) => JsonSerializer.Deserialize<TableState>(json, Options)!;
 
     public bool IsRetired(int column) => Columns.GetValueOrDefault(column)?.IsRetired == true;

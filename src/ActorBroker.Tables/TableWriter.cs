@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Columnar;
+using ActorBroker.Tables.Forgetting;
 
 namespace ActorBroker.Tables;
 
@@ -15,6 +16,7 @@ internal sealed class TableWriter : IDisposable
     private readonly ColumnMigration _columnMigration;
     private bool _hasRecords;
     private bool _hasMerges;
+    private bool _forgetsHistory;
 
     private TableWriter(TableContext tableContext, TableFolder folder, TableMetadata metadata, TimeProvider clock)
     {
@@ -41,6 +43,11 @@ internal sealed class TableWriter : IDisposable
     public long[] Offsets { get; private set; }
 
     public IEnumerable<TableFile> Files => _files.All;
+
+    public IEnumerable<TableFile> DataFiles => _files.Data;
+
+    /// <summary>Whether <see cref="PrepareAsync"/> would add a snapshot.</summary>
+    public bool HasChanges => _hasRecords || _hasMerges;
 
     public long RowCount => Files.Sum(file => file.ReferencedDataFile is null ? file.Rows : -file.Rows);
 
@@ -88,18 +95,21 @@ internal sealed class TableWriter : IDisposable
 
     /// <summary>Makes the next snapshot continue from these earlier offsets, because the topic now has different records from there
     /// on.</summary>
-    public void Rewind(long[] offsets) => (Offsets, _hasRecords) = (offsets, true);
+    public void Rewind(long[] offsets)
+    {
+        var earlier = State.RewoundFrom ?? [];
+        State.RewoundFrom = [.. Offsets.Select((offset, partition) => Math.Max(offset, earlier.ElementAtOrDefault(partition)))];
+        State.ErasuresAppliedTo = State.ErasuresAppliedTo?.Zip(offsets, Math.Min).ToArray();
+        (Offsets, _hasRecords) = (offsets, true);
+    }
+
+    public TableFile? DeletesOf(TableFile data) => _files.DeletesOf(data);
 
     public TableBatch NewBatch() => new(Columns, Metadata.Layout, Offsets, TableState.Parse($"{State}"), _files.LargeIntegers);
 
     public async Task WriteAsync(TableBatch batch, CancellationToken ct)
     {
-        foreach (var file in batch.ReplacesTable ? _files.Data.ToArray() : [])
-        {
-            _keys.Forget(file);
-            _files.Remove(file);
-        }
-
+        foreach (var file in batch.ReplacesTable ? _files.Data.ToArray() : []) RemoveFile(file);
         await _keys.ApplyAsync(batch, ct);
         var partitions = batch.Complete();
         (Columns, Offsets, State) = (batch.Rows.Columns, [.. batch.Offsets], batch.State);
@@ -127,6 +137,37 @@ internal sealed class TableWriter : IDisposable
         }
     }
 
+    /// <summary>Rewrites each data file without its deleted rows.</summary>
+    public async Task RewriteEachAsync(IEnumerable<TableFile> files, CancellationToken ct)
+    {
+        foreach (var file in files) await RewriteAsync([file], ct);
+        _hasMerges = true;
+    }
+
+    public void RemoveFile(TableFile data)
+    {
+        _keys.Forget(data);
+        _files.Remove(data);
+        _hasRecords = true;
+    }
+
+    /// <summary>Rewrites a data file without some rows, and without its deleted ones.</summary>
+    /// <returns>The new file; null if no row is left.</returns>
+    public async Task<TableFile?> RemoveRowsAsync(TableFile data, Func<RowBuffer, int, bool> isRemoved, CancellationToken ct)
+    {
+        var rest = await AddFileAsync(data.Spec, data.Partition, data.Bytes, to => ScanAsync(
+            [data], (buffer, rows) => CopyAsync(buffer, Array.FindAll(rows, row => !isRemoved(buffer, row)), to, ct), ct), ct);
+        RemoveFile(data);
+        return rest;
+    }
+
+    /// <summary>Makes the next version refer to nothing but its own snapshot and live files.</summary>
+    public void ForgetHistory()
+    {
+        _files.ForgetRemoved();
+        (_hasMerges, _forgetsHistory) = (true, true);
+    }
+
     public bool HasExpiredSnapshots(TimeSpan retention) => Metadata.HasExpired(DeletionMs - (long)retention.TotalMilliseconds);
 
     /// <summary>Writes the next version's metadata, with a snapshot if anything was written or merged.</summary>
@@ -136,18 +177,19 @@ internal sealed class TableWriter : IDisposable
         State.Alarms.Stamp(NowMs);
         var hasPromotions = Column.KindsOf(IcebergSchema.FromStruct(Metadata.Schema)).Except(Column.KindsOf(Columns)).Any();
         Metadata.SetColumns(Columns);
+        RowExpiry.StampDeletes(State, _files.Deletes, NowMs);
         Metadata.SetState(State);
-        if (_hasRecords || _hasMerges)
+        if (HasChanges)
         {
             var id = (long)(XxHash3.HashToUInt64(_tableContext.NewId().ToByteArray()) >> 1);
             var summary = SnapshotSummary.Of(_files, _hasRecords, Offsets);
             Metadata.AddSnapshot(id, await _files.WriteAsync(Metadata, id, hasPromotions, ct), summary);
         }
 
-        Metadata.Expire(DeletionMs - (long)snapshotRetention.TotalMilliseconds);
+        Metadata.Expire(_forgetsHistory ? long.MaxValue : DeletionMs - (long)snapshotRetention.TotalMilliseconds);
         var bytes = Metadata.ToBytes();
         var url = await Folder.AddAsync(TableFolder.Metadata, ".metadata.json", new MemoryStream(bytes), ct);
-        (_hasRecords, _hasMerges, Folder.NextVersion) = (false, false, Folder.NextVersion + 1);
+        (_hasRecords, _hasMerges, _forgetsHistory, Folder.NextVersion) = (false, false, false, Folder.NextVersion + 1);
         return Version = new(Metadata.Topic, url, bytes);
     }
 
@@ -227,23 +269,28 @@ internal sealed class TableWriter : IDisposable
             if (await to.TryAppendAsync(await Folder.ReadAsync(file.Path, ct), statistics, keys, ct)) rest.Remove(file);
         }
 
-        await ScanAsync(rest, (buffer, rows) =>
-        {
-            ColumnConversion.Apply(buffer, State, rows);
-            return to.AddAsync(buffer, rows, ct);
-        }, ct);
+        await ScanAsync(rest, (buffer, rows) => CopyAsync(buffer, rows, to, ct), ct);
     }
 
-    private async Task AddFileAsync(
+    private Task CopyAsync(RowBuffer buffer, int[] rows, DataFileWriter to, CancellationToken ct)
+    {
+        ColumnConversion.Apply(buffer, State, rows);
+        return to.AddAsync(buffer, rows, ct);
+    }
+
+    /// <returns>Null if it would have no rows.</returns>
+    private async Task<TableFile?> AddFileAsync(
         int spec, PartitionValue partition, long expectedBytes, Func<DataFileWriter, Task> fill, CancellationToken ct)
     {
         using var content = new MemoryStream((int)expectedBytes);
         var writer = new DataFileWriter(Columns, content, hasKeys: Metadata.Layout.Mode == TableMode.Upsert);
         await fill(writer);
         var statistics = await writer.CompleteAsync(ct);
+        if (writer.RowCount == 0) return null;
         var url = await Folder.AddAsync(TableFolder.Data, ".parquet", content, ct);
         var file = new TableFile(url, spec, partition, writer.RowCount, content.Length) { Statistics = statistics };
         if (!writer.Keys.IsEmpty) await _keys.AddAsync(file, writer.Keys.ToArray(), ct);
         _files.Add(file);
+        return file;
     }
 }

@@ -13,7 +13,7 @@ internal static class TableNames
     /// <summary>Topic settings.</summary>
     public const string Enable = "table.enable", Mode = "table.mode", Partitioning = "table.partitioning", Format = "table.format",
         Columns = "table.columns", CommitInterval = "table.commit.interval.ms", SnapshotRetention = "table.snapshot.retention.ms",
-        CleanupDelay = "table.cleanup.delay.ms";
+        CleanupDelay = "table.cleanup.delay.ms", Retention = "table.retention.ms";
 
     /// <summary>The topic setting that partitions new files by a column: <c>COLUMN</c> or <c>UNIT(COLUMN)</c>.</summary>
     public const string PartitionBy = "table.partition.by";
@@ -47,6 +47,10 @@ internal static class TableNames
 
     /// <summary>Parses a comma-separated list. An entry that is not an offset becomes -1.</summary>
     public static long[] ParseOffsets(string? list) => string.IsNullOrEmpty(list) ? [] : Array.ConvertAll(list.Split(','), Number);
+
+    /// <summary>Parses <see cref="Offsets"/>. A value that was cloned from another topic has no offsets.</summary>
+    public static long[] ParseHold(string text, Guid topicId) =>
+        text.Split('/') is [var id, var list] && id == $"{topicId:N}" ? ParseOffsets(list) : [];
 
     /// <summary>Parses <c>NAME:TYPE;NAME:TYPE</c>.</summary>
     /// <returns>Null if the text is malformed.</returns>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using ActorBroker.Log;
 
 namespace ActorBroker.Topics;
@@ -9,7 +10,7 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
 {
     public static readonly TableSettings None = new(false, "");
 
-    private const long DayMs = 24 * 3600 * 1000;
+    private const long DayMs = 24 * 3600 * 1000, RetentionMaxMs = 36_500 * DayMs;
 
     public static bool IsEnabledIn(ImmutableDictionary<string, string> configs) =>
         bool.TryParse(configs.GetValueOrDefault(TableNames.Enable), out var isEnabled) && isEnabled;
@@ -23,8 +24,7 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
             return new Offset(long.MaxValue);
         }
 
-        var offsets = Offsets.Split('/') is [var id, var list] && id == $"{topicId:N}" ? TableNames.ParseOffsets(list) : [];
-        return new Offset(offsets.ElementAtOrDefault(partition));
+        return new Offset(TableNames.ParseHold(Offsets, topicId).ElementAtOrDefault(partition));
     }
 
     public static IEnumerable<TopicSetting> All()
@@ -62,6 +62,11 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
         yield return Duration(
             TableNames.CommitInterval, 60_000, 100, DayMs,
             "Longest time between two commits of new records. A commit comes earlier when about 32 MiB of rows are waiting.");
+        yield return new TopicSetting(
+            TableNames.Retention, TopicSettingType.Long, $"it must be -1, or from 1000 to {RetentionMaxMs}",
+            "Removes the table's rows whose record timestamp is older than this, and then their files. -1 keeps all rows.",
+            (s, v) => long.TryParse(v, CultureInfo.InvariantCulture, out var ms) && ms is -1 or (>= 1000 and <= RetentionMaxMs) ? s : null,
+            _ => "-1");
         yield return Duration(
             TableNames.SnapshotRetention, DayMs, 0, 3650 * DayMs,
             "How long a replaced table snapshot is kept for time travel. Beyond 2,000 snapshots, older ones are thinned out evenly.");

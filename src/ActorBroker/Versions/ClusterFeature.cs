@@ -8,9 +8,12 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>Nodes read the sinks' offsets from each other. A single node needs no finalization for it.</summary>
     public static readonly ClusterFeature SinkHolds = new("retention that waits for sinks");
 
+    /// <summary>Until then, a node that knows neither may write a table.</summary>
+    public static readonly ClusterFeature TableForgetting = new("erasure and retention in tables");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Tests.Buckets;
@@ -155,7 +156,9 @@ public sealed class TableSurvivalTests
             await client.AwaitEntryAsync("plain", "rows", "5");
             await client.AwaitEntryAsync("tiered", "offsets", "5");
             await client.AwaitEntryAsync("tiered", "rows", "5");
-            await harness.RunAsync(node, $"connect offsets {(await client.TableOfAsync("plain")).Name} --reset");
+            var reset = $"connect offsets {(await client.TableOfAsync("plain")).Name} --reset";
+            var refused = (await CliRun.OfAsync([.. reset.Split(' '), "--bootstrap", node.Bootstrap])).FailedWith(1);
+            await harness.RunAsync(node, refused.Error.Split('`')[1]["actorbroker ".Length..]);
             await client.AwaitEntryAsync("plain", "rows", "3");
         });
     }

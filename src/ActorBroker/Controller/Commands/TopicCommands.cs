@@ -4,6 +4,7 @@ using ActorBroker.Controller.Balancing;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Topics;
+using ActorBroker.Versions;
 using Akka.Event;
 
 namespace ActorBroker.Controller.Commands;
@@ -168,7 +169,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             name => command.IsWhole && !LinkNames.IsSetting(name) && !(name == KeyNames.Index && KeySettings.IsIndexedIn(topic.Configs)));
         var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
             ?? defaults.Validate(configs) ?? ValidateForTopic(topic.OwnName, topic.Configs, configs)
-            ?? KeyIndexRules.ValidateChange(topic, command.IsWhole, Settings.NewId, ref configs)
+            ?? WhyTooEarly(configs) ?? KeyIndexRules.ValidateChange(topic, command.IsWhole, Settings.NewId, ref configs)
             ?? TieredStorageRules.ValidateChange(Settings, ProposedImage, isForAll ? null : topic, configs);
         if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy
             && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
@@ -206,6 +207,12 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             ? $"it takes the dead letters of {retry}, and would lose some if it were compacted: cleanup.policy stays delete."
         : !configs.ContainsKey(DeliverySettingNames.RetryDelays) || before.ContainsKey(DeliverySettingNames.RetryDelays) ? null
         : RetryTopicDependency.Validate(name, ProposedImage, Settings.Defaults);
+
+    /// <summary>A node of the last release would refuse every later change of a topic that has a setting which it does not know.</summary>
+    private string? WhyTooEarly(ImmutableDictionary<string, string> configs) =>
+        configs.ContainsKey(TableNames.Retention) && !ProposedImage.Supports(ClusterFeature.TableForgetting)
+            ? $"{TableNames.Retention} cannot be used: {ClusterFeature.TableForgetting.Refusal}."
+            : null;
 
     /// <summary>A pseudo topic that holds the cluster-wide defaults.</summary>
     private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], ProposedImage.TopicDefaults);
@@ -295,7 +302,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         }
 
         var wrongConfig = Settings.Defaults.With(ProposedImage.TopicDefaults).Validate(command.Configs)
-            ?? ValidateForTopic(command.Name, command.Configs.Clear(), command.Configs)
+            ?? ValidateForTopic(command.Name, command.Configs.Clear(), command.Configs) ?? WhyTooEarly(command.Configs)
             ?? (command.IsInternal
                 ? null
                 : TieredStorageRules.ValidateConfigs(Settings, ProposedImage, ProposedImage.TopicDefaults.SetItems(command.Configs)));

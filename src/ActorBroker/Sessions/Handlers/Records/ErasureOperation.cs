@@ -64,7 +64,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
                 SendSubRequest(OfCopies, Request.Node.Trash, _copies!);
                 break;
             case ErasureChecked progress:
-                Result.Reason = progress.Pending;
+                Result.Reason = progress.Pending ?? Result.Reason;
                 if (progress.RewrittenFiles > 0) AuditRewrite(progress.RewrittenFiles);
                 break;
             case ErasureRefused refused:
@@ -83,7 +83,6 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         yield return "backups, volume snapshots, and the disks of decommissioned nodes";
         yield return "other clusters that link to the topic or mirror it";
         yield return "sinks, other topics, dead letters, and whatever else its consumers have stored";
-        if (settings.Table.IsEnabled || settings.Table.Offsets.Length > 0) yield return $"the table {topic.OwnName}";
         if (settings.Tiering.IsEnabled)
         {
             yield return "earlier versions and replicas of objects, if the bucket keeps any";
@@ -174,6 +173,7 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
 
         _copies = new EraseCopies(Request.SubRequestId(OfCopies), check.TopicId, image.StoredNameOf(name), check.Receipts.ToArray());
         Result.Nodes = [.. image.Nodes.Keys.Select(node => node.Value).Order()];
+        Result.Reason = batches is [.., var (last, _)] ? TableErasure.WhyPending(image, check.TopicId, name.Partition, last) : null;
         if (image.FateOf(check.TopicId) is TopicFate.Trashed or TopicFate.Deleted)
         {
             Refuse(ErrorCode.InvalidRequest, $"the topic was deleted: run `actorbroker trash purge {name.Topic}` if the trash has it");
