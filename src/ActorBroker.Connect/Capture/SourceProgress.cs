@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Capture;
 /// <param name="Id">The table's ID when its rows were read. <paramref name="Shape"/>, its column names and types, and
 /// <paramref name="Layout"/> are from the same moment.</param>
 /// <param name="After">The last key that is in the topic; null before the first chunk and after the last.</param>
-/// <param name="IsRepeated">Whether an earlier snapshot has already written all rows.</param>
+/// <param name="IsRepeated">Whether an earlier snapshot has already written rows that this one writes again.</param>
 internal sealed partial record SnapshotPosition(
     bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {

@@ -46,7 +46,9 @@ internal sealed class RowPublisher
         }
 
         if (!ReferenceEquals(Table, table)) (Table, _hasher) = (table, new(table, _settings, _capture.Records.TopicOf(source)));
-        _capture.RecordShape(source, source.Shape);
+
+        // Other columns change every hash. Even in the first snapshot, the rows that it has published are then read again, not updated.
+        if (_capture.RecordShape(source, source.Shape) && Rows.Count > 0) progress[source] = progress[source] with { IsRepeated = true };
 
         // Added partitions move keys, and leave their earlier records behind.
         if (!_capture.History.KeepsKeys(source) || (Position.Partitions ?? partitions) != partitions) _capture.Invalidate(source);

@@ -133,6 +133,9 @@ internal sealed class ScanRun : IAsyncDisposable
                 if (_progress[table].Id == 0) continue;
                 if (_context.Capture.Alarms.HasLoss(table)) _context.Capture.ReadAgain(table);
                 else _progress[table] = _progress[table].Repeated();
+
+                // The rows that an unfinished first snapshot has published are read again too.
+                if (scanner.Publisher.Position.Rows > 0) _progress[table] = _progress[table] with { IsRepeated = true };
                 Republish(scanner);
             }
         }

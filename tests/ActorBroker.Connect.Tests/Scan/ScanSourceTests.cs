@@ -51,6 +51,20 @@ public sealed class ScanSourceTests(TablesHarness shared) : SqliteScanTest(share
         Assert.InRange(events.Count, 2, 2000);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Rows_that_are_read_again_during_the_first_snapshot_are_no_updates(bool addsColumn)
+    {
+        await FillAsync(3000);
+        await CreateAsync("tables=items", "rows-per-second=10");
+        await Scan.EventsAsync("items", countMin: 1);
+
+        if (addsColumn) await Shop.RunAsync("ALTER TABLE items ADD note text");
+        else await Scan.Operator.RunAsync("snapshot", "items");
+        await Scan.SetAsync("rows-per-second=");
+
+        await ExpectCopyAsync();
+    }
+
     [Fact]
     public async Task A_throttled_view_keeps_neither_a_writer_nor_another_table_waiting()
     {
