@@ -19,7 +19,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
     private const int DownloadsMax = 8;
     private readonly FileCache _cache = new(context.Get(QueryCommand.Cache), context.Io.Clock);
     private readonly RecordCodecs _codecs = new(RegistryAccess.Open(context, source.RegistryUrl));
-    private readonly DateTimeOffset? _since = Times.Local("--since", context.Get(QueryCommand.Since), context.Io.Clock.GetUtcNow());
+    private readonly DateTimeOffset? _since = Times.Bound("--since", context.Get(QueryCommand.Since), context.Io.Clock.GetUtcNow());
 
     private CancellationToken Ct => context.Cancellation;
 

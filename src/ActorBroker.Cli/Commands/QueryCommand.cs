@@ -15,7 +15,7 @@ internal static class QueryCommand
     public static readonly Option<string> Format = OptionFactory.Choice("--format", "Output format.", "table", "table", "csv", "json");
 
     public static readonly Option<string?> Since = OptionFactory.Text(
-        "--since", $"Only rows with this record timestamp or a later one; older files are not read. {Times.LocalHelp}", "TIME");
+        "--since", $"Only rows with this record timestamp or a later one; older files are not read. {Times.TimestampHelp}", "TIME");
 
     public static readonly Option<string?> Catalog = OptionFactory.Text(
         "--catalog", "Read tables and schemas through a node, as in http://HOST:9644/iceberg. Default: from the bucket.", "URL");

@@ -11,7 +11,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>why</c>, and <c>why group</c>, <c>partition</c>, <c>topic</c>, <c>client</c>, <c>node</c></summary>
 internal sealed class WhyCommand
 {
-    private readonly Option<string?> _since = OptionFactory.Text("--since", $"From this time on. {Times.LocalHelp}", "TIME");
+    private readonly Option<string?> _since = OptionFactory.Text("--since", $"From this time on. {Times.TimestampHelp}", "TIME");
     private readonly Option<string?> _until = OptionFactory.Text("--until", "Before this time.", "TIME");
     private readonly Option<string?> _kinds = OptionFactory.Text(
         "--kind", $"Comma-separated event kinds: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
@@ -21,7 +21,7 @@ internal sealed class WhyCommand
     public static Command Create(CliIo io) => new WhyCommand().All(io);
 
     private Command All(CliIo io) =>
-        WithHistoryAction(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
+        WithHistoryAction(io, new Command("why", "Show the cluster's event history, with the cause of each event. Times are UTC.")
     {
         SubjectCommand(io, "group", "Membership changes, rebalances and assignments of a group.", name => new EventFilter { Group = name }),
         SubjectCommand(
@@ -44,18 +44,18 @@ internal sealed class WhyCommand
         foreach (var option in (Option[])[_since, _until, _kinds, _limit]) command.Add(option);
         return command.WithAction(io, async context =>
         {
-            var now = io.Clock.GetLocalNow();
+            var now = io.Clock.GetUtcNow();
             var filter = filterOf(context) with
             {
-                Since = Times.Local(_since.Name, context.Get(_since), now),
-                Until = Times.Local(_until.Name, context.Get(_until), now),
+                Since = Times.Bound(_since.Name, context.Get(_since), now),
+                Until = Times.Bound(_until.Name, context.Get(_until), now),
                 Kinds = KindsOf(context.Get(_kinds)),
                 Limit = (int)context.Get(_limit),
             };
             var events = await ReadAsync(context, filter);
             foreach (var entry in events)
             {
-                var time = TimeZoneInfo.ConvertTime(entry.Time, io.Clock.LocalTimeZone);
+                var time = entry.Time.UtcDateTime;
                 var when = time.ToString(time.Date == now.Date ? "HH:mm:ss" : "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
                 var epoch = entry.Epoch is { } number ? $" (epoch {number})" : "";
                 context.Report($"{when} {TextTable.Printable(entry.Sentence)}{epoch}", JsonNode.Parse(entry.ToJson())!.AsObject());

@@ -19,7 +19,7 @@ internal sealed class DeadLetterOptions
     public Option<string?> Key { get; } = OptionFactory.Text("--key", "Only dead letters with this key.", "KEY");
 
     public Option<string?> Since { get; } = OptionFactory.Text(
-        "--since", $"Only records that failed since this time. {Times.LocalHelp}", "TIME");
+        "--since", $"Only records that failed since this time. {Times.TimestampHelp}", "TIME");
 
     public Option<bool> Replayed { get; } = OptionFactory.Flag("--replayed", "Include dead letters that were already replayed.");
 
@@ -62,7 +62,7 @@ internal sealed class DeadLetterOptions
     {
         Reason = context.Get(Reason),
         Key = context.Get(Key) is { } key ? Encoding.UTF8.GetBytes(key) : null,
-        Since = Times.Local(Since.Name, context.Get(Since), context.Io.Clock.GetUtcNow()),
+        Since = Times.Bound(Since.Name, context.Get(Since), context.Io.Clock.GetUtcNow()),
         WithReplayed = context.Get(Replayed),
     };
 

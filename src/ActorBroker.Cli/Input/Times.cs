@@ -3,12 +3,10 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Reads the options that name a time.</summary>
+/// <summary>Reads the options that name a time. A time without a zone is UTC.</summary>
 internal static class Times
 {
-    public const string LocalHelp = FormatsHelp + "local.";
-    public const string TimestampHelp = FormatsHelp + "UTC.";
-    private const string FormatsHelp = "An age (90s, 10m, 2h, 7d), ISO 8601, or Unix milliseconds; the default zone is ";
+    public const string TimestampHelp = "An age (90s, 10m, 2h, 7d), ISO 8601, or Unix milliseconds; the default zone is UTC.";
 
     /// <summary>The smallest number that is accepted as Unix milliseconds (March 1973). A smaller number is probably a mistake: a duration
     /// without its unit, or a Unix time in seconds.</summary>
@@ -16,16 +14,16 @@ internal static class Times
 
     /// <summary>Parses <c>--since</c> and <c>--until</c>.</summary>
     /// <exception cref="UsageException">The text is not a time.</exception>
-    public static DateTimeOffset? Local(string option, string? text, DateTimeOffset now) =>
-        text is null ? null : Parse(option, text, now, DateTimeStyles.AssumeLocal, MillisecondsMin);
+    public static DateTimeOffset? Bound(string option, string? text, DateTimeOffset now) =>
+        text is null ? null : Parse(option, text, now, MillisecondsMin);
 
     /// <summary>Parses <c>--timestamp</c> into Unix milliseconds. Small numbers are allowed, because a record may have any
     /// timestamp.</summary>
     /// <exception cref="UsageException">The text is not a time.</exception>
     public static long Timestamp(string text, DateTimeOffset now) =>
-        Parse("--timestamp", text, now, DateTimeStyles.AssumeUniversal, 0).ToUnixTimeMilliseconds();
+        Parse("--timestamp", text, now, 0).ToUnixTimeMilliseconds();
 
-    private static DateTimeOffset Parse(string option, string text, DateTimeOffset now, DateTimeStyles zone, long millisecondsMin)
+    private static DateTimeOffset Parse(string option, string text, DateTimeOffset now, long millisecondsMin)
     {
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
         {
@@ -38,7 +36,7 @@ internal static class Times
         {
             return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, now.ToUnixTimeMilliseconds() - agoMs));
         }
-        else if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, zone, out var time))
+        else if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
         {
             return time;
         }

@@ -45,8 +45,8 @@ internal static class EventsApi
             Client = call.Query("client"),
             Node = call.Query<int>("node"),
             Kinds = call.Query("kind") is { } kind ? [kind] : [],
-            Since = call.Query<DateTimeOffset>("since"),
-            Until = call.Query<DateTimeOffset>("until"),
+            Since = call.QueryTime("since"),
+            Until = call.QueryTime("until"),
             Limit = take + 1,
             MayDescribe = (resource, name) =>
                 (withInternal || !InternalNames.HasPrefix(name))

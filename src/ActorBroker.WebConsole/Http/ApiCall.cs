@@ -80,6 +80,10 @@ internal sealed class ApiCall(
     public T? Query<T>(string name)
         where T : struct, IParsable<T> => Query(name) is { } text ? Parse<T>(name, text) : null;
 
+    /// <inheritdoc cref="Query(string)"/>
+    public DateTimeOffset? QueryTime(string name) => Query(name) is not { } text ? null : UtcTimes.Parse(text)
+        ?? throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is not a time, such as 2026-12-24T18:00:00Z.");
+
     /// <summary>The predicate for the query parameter <c>filter</c>.</summary>
     public Func<string, bool> Filter() =>
         Query("filter") is { } part ? name => name.Contains(part, StringComparison.OrdinalIgnoreCase) : _ => true;
@@ -155,10 +159,7 @@ internal sealed class ApiCall(
         where T : struct, IParsable<T> => T.TryParse(text, CultureInfo.InvariantCulture, out var value)
             ? value
             : throw Refusal.BadRequest(
-                $"{name}={TopicNames.Shorten(text)} is not "
-                    + (value is DateTimeOffset ? "a time, such as 2026-12-24T18:00:00Z."
-                        : value is bool ? "true or false."
-                        : "an integer in the allowed range."));
+                $"{name}={TopicNames.Shorten(text)} is not {(value is bool ? "true or false" : "an integer in the allowed range")}.");
 }
 
 /// <summary>A page of a list.</summary>

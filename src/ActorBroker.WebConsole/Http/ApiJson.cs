@@ -11,7 +11,7 @@ internal static class ApiJson
     /// <summary>The content type of streamed responses: one object per line.</summary>
     public const string LinesType = "application/x-ndjson";
 
-    public static readonly JsonSerializerOptions Options = Configure(new JsonSerializerOptions());
+    public static readonly JsonSerializerOptions Options = Configure(new JsonSerializerOptions { Converters = { new UtcTimes() } });
 
     public static JsonSerializerOptions Configure(JsonSerializerOptions options)
     {

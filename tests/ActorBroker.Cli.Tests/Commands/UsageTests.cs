@@ -85,12 +85,13 @@ public sealed class UsageTests
     [InlineData("2h", 1_700_000_000_000)]
     [InlineData("1700000000000", 1_700_000_000_000)]
     [InlineData("2023-11-14T22:13:20Z", 1_700_000_000_000)]
+    [InlineData("2023-11-14T22:13:20", 1_700_000_000_000)]
     [InlineData("999999d", 0)]
     public void All_options_take_the_same_times(string text, long expected)
     {
         var now = DateTimeOffset.FromUnixTimeMilliseconds(1_700_007_200_000);
 
         Assert.Equal(expected, Times.Timestamp(text, now));
-        Assert.Equal(expected, Times.Local("--since", text, now)?.ToUnixTimeMilliseconds());
+        Assert.Equal(expected, Times.Bound("--since", text, now)?.ToUnixTimeMilliseconds());
     }
 }

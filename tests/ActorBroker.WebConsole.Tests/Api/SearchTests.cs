@@ -28,6 +28,7 @@ public sealed class SearchTests(ConsoleFixture fixture)
         await FindsAsync(new { header = "fifth=2", key = "k12", order = "oldest" }, all.Where(i => i % 100 == 12));
         await FindsAsync(new { header = "fifth=3", key = "k12" }, []);
         await FindsAsync(new { since = Begin.AddSeconds(100), until = Begin.AddSeconds(104) }, [103, 102, 101, 100]);
+        await FindsAsync(new { since = $"{Begin.AddSeconds(100).UtcDateTime:O}".TrimEnd('Z'), until = Begin.AddSeconds(102) }, [101, 100]);
         await FindsAsync(new { since = Begin.AddDays(1) }, []);
         await FindsAsync(new { partition = 1, offset = 2 }, [7, 4, 1]);
         await FindsAsync(new { partition = 1, offset = 998, order = "oldest" }, [2995, 2998]);
