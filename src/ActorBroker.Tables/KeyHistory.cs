@@ -60,6 +60,14 @@ internal sealed class KeyHistory
     [JsonPropertyName("shapes")]
     public Dictionary<ulong, HashSet<int>> Shapes { get; init; } = [];
 
+    /// <summary>No key has rows in several partitions. Releases before 2.0 do not ensure that, and drop this property.</summary>
+    [JsonPropertyName("unique")]
+    public bool AreUnique { get; set; }
+
+    /// <summary>Null without <see cref="RecentDeletes"/>.</summary>
+    [JsonPropertyName("deletes")]
+    public DeleteFiles? Deletes { get; set; }
+
     /// <summary>The ID under which keys are stored that have outgrown the first schema, or 0. See <see cref="KeySchemas"/>.</summary>
     [JsonIgnore]
     public int WideSchema => FormatOf(isWide: true);
@@ -70,7 +78,7 @@ internal sealed class KeyHistory
 
     [JsonIgnore]
     public string? Alarm =>
-        HasSeveralShapes ? $"rows may appear twice, because the keys' format or the topic's partition count has changed. {Remedy}"
+        HasSeveralShapes ? $"rows may appear twice, because the keys' format or partitions have changed. {Remedy}"
         : Incomplete.Count > 0 ? $"the table has missed changes of partition {Incomplete.Min()}: see its dead letters. {Remedy}"
         : Outdated.Count > 0 ? $"the last change of {Outdated.Count} of the keys is a dead letter, so their rows are outdated. "
             + "Change them again, or take a snapshot at the source"
@@ -116,8 +124,8 @@ internal sealed class KeyHistory
     /// <returns>Whether the key's previous change is in the table.</returns>
     public bool Accept(RowKey key) => !(Outdated.Count > 0 && Outdated.Remove(key)) && !Incomplete.Contains(key.Partition);
 
-    /// <summary>Records a key's shape: the topic's partition count, and the key's schema or field names. If either changes, the same
-    /// database row gets other key bytes or another partition, and may appear twice.</summary>
+    /// <summary>Records a key's shape: its schema or field names. If those change, the same database row gets other key bytes, and may
+    /// appear twice. A shape also has the topic's partition count, a change of which had that effect in releases before 2.0.</summary>
     public void AddShape(int partition, int partitionCount, byte[] key, bool hasSchema)
     {
         var (count, names) = ((ulong)partitionCount << 32, NamesHash(key));
@@ -131,6 +139,8 @@ internal sealed class KeyHistory
 
         // Release 1.3 knew many keys only by their field names.
         if (!Shapes.ContainsKey(shape) && Shapes.Remove(count | names, out var partitions)) Shapes[shape] = partitions;
+        var withOtherCount = Shapes.Keys.FirstOrDefault(each => each < Wide && (uint)each == (uint)shape);
+        if (!Shapes.ContainsKey(shape) && Shapes.Remove(withOtherCount, out partitions)) Shapes[shape] = partitions;
         if (Shapes.Count < ShapesMax) Shapes.TryAdd(shape, []);
         Shapes.GetValueOrDefault(shape)?.Add(partition);
     }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Runtime.InteropServices;
 using ActorBroker.Objects;
 
@@ -7,39 +8,74 @@ namespace ActorBroker.Tables;
 /// rows.</summary>
 /// <remarks>Key files that do not fit the worker's cache are read again for each commit. Iceberg's metadata does not
 /// name them, so another engine may delete them as orphans; they are then computed again from their data files.</remarks>
-internal sealed class KeyIndex(TableContext tableContext, TableFolder folder, FileSet files) : IDisposable
+/// <param name="location">The table's.</param>
+internal sealed class KeyIndex(TableContext tableContext, TableFolder folder, FileSet files, string location) : IDisposable
 {
-    private readonly Dictionary<string, byte[]> _cached = [];
+    private readonly KeyCache _cache = new(tableContext);
 
-    public Task AddAsync(TableFile file, byte[] keys, CancellationToken ct) => folder.PutAsync(file.KeysPath, Cache(file, keys), ct);
+    public static RowKey KeyAt(byte[] keys, int row) => MemoryMarshal.Read<RowKey>(keys.AsSpan(row * RowKey.Bytes));
 
-    public void Forget(TableFile file) => tableContext.ReleaseKeys(_cached.Remove(file.Path, out var keys) ? keys.Length : 0);
+    public Task AddAsync(TableFile file, byte[] keys, CancellationToken ct) =>
+        folder.PutAsync(file.KeysPath, _cache.Offer(file.Path, keys), ct);
 
-    /// <summary>Deletes the replaced rows, after copying from them the unchanged values that the batch's updates omit.</summary>
+    public void Forget(TableFile file) => _cache.Forget(file.Path);
+
+    /// <summary>Leaves each key of the batch one row or none: deletes the stored rows that the batch replaces, and makes the batch drop
+    /// those of its rows for which another partition had a newer record.</summary>
     public async Task ApplyAsync(TableBatch batch, CancellationToken ct)
     {
-        if (batch.Changes.Count == 0) return;
-        foreach (var file in files.Data.ToArray())
+        var deletes = new RecentDeletes(folder, location, _cache);
+        if (batch.Changes.Count > 0)
         {
-            var keys = _cached.GetValueOrDefault(file.Path) ?? Cache(file, await ReadAsync(file, ct));
-            var replaced = Find(keys, batch.Changes);
-            if (replaced.Count == 0) continue;
-            var isDeleted = await PositionDeletes.ReadAsync(folder, file, files.DeletesOf(file), ct);
-            replaced.RemoveAll(isDeleted.Get);
-            if (replaced.Count == 0) continue;
-            await InheritAsync(file, keys, replaced.FindAll(row => batch.Changes.Incomplete.ContainsKey(KeyAt(keys, row))), batch, ct);
-            foreach (var row in replaced) isDeleted[row] = true;
-            if (isDeleted.HasAllSet())
-            {
-                files.Remove(file);
-                Forget(file);
-            }
-            else
-            {
-                files.Add(await PositionDeletes.WriteAsync(folder, file, isDeleted, ct));
-            }
+            batch.Changes.FindNewest();
+            await deletes.ApplyAsync(batch, ct);
+            foreach (var file in files.Data.ToArray()) await ApplyAsync(batch, file, ct);
+        }
+
+        await deletes.UpdateAsync(batch, ct);
+    }
+
+    /// <param name="isDeleted">The file's present deletes.</param>
+    public async Task DeleteAsync(TableFile file, BitArray isDeleted, List<int> rows, CancellationToken ct)
+    {
+        if (rows is []) return;
+        foreach (var row in rows) isDeleted[row] = true;
+        if (isDeleted.HasAllSet())
+        {
+            files.Remove(file);
+            Forget(file);
+        }
+        else
+        {
+            files.Add(await PositionDeletes.WriteAsync(folder, file, isDeleted, ct));
         }
     }
+
+    /// <param name="positions">In ascending order.</param>
+    /// <returns>The record timestamps of these rows in milliseconds, with -1 for none.</returns>
+    public async Task<List<long>> TimestampsAsync(TableFile file, List<int> positions, CancellationToken ct)
+    {
+        if (positions is []) return [];
+        await using var reader = await DataFileReader.OpenAsync(await folder.ReadAsync(file.Path, ct), ct);
+        var (start, found) = (0, new List<long>(positions.Count));
+        foreach (var group in reader.Groups.TakeWhile(_ => found.Count < positions.Count))
+        {
+            var rows = new RowBuffer([.. IcebergSchema.RecordColumns.TakeWhile(column => column.Id <= IcebergSchema.TimestampId)]);
+            if (positions[found.Count] < start + group.Rows) await reader.ReadAsync(group.Number, rows, ct);
+            while (found.Count < positions.Count && positions[found.Count] - start is var row && row < group.Rows)
+            {
+                found.Add(rows.Timestamp.Has(row) ? rows.Timestamp[row] / TimeSpan.MicrosecondsPerMillisecond : -1);
+            }
+
+            rows.Release();
+            start += group.Rows;
+        }
+
+        return found;
+    }
+
+    public async ValueTask<byte[]> KeysOfAsync(TableFile file, CancellationToken ct) =>
+        _cache.Find(file.Path) ?? _cache.Offer(file.Path, await ReadAsync(file, ct));
 
     public async Task<byte[]> ReadAsync(TableFile file, CancellationToken ct)
     {
@@ -69,13 +105,7 @@ internal sealed class KeyIndex(TableContext tableContext, TableFolder folder, Fi
         return bytes;
     }
 
-    public void Dispose()
-    {
-        tableContext.ReleaseKeys(_cached.Values.Sum(keys => keys.LongLength));
-        _cached.Clear();
-    }
-
-    private static RowKey KeyAt(byte[] keys, int row) => MemoryMarshal.Read<RowKey>(keys.AsSpan(row * RowKey.Bytes));
+    public void Dispose() => _cache.Dispose();
 
     private static void Inherit(TableBatch batch, int row, UnchangedField field, RowBuffer stored, int from)
     {
@@ -93,13 +123,29 @@ internal sealed class KeyIndex(TableContext tableContext, TableFolder folder, Fi
         List<int> rows = [];
         for (var row = 0; row < keys.Length / RowKey.Bytes; row++)
         {
-            if (changes.Replaces(KeyAt(keys, row))) rows.Add(row);
+            if (changes.Concerns(KeyAt(keys, row))) rows.Add(row);
         }
 
         return rows;
     }
 
-    private byte[] Cache(TableFile file, byte[] keys) => tableContext.TryReserveKeys(keys.Length) ? _cached[file.Path] = keys : keys;
+    /// <summary>Deletes a file's replaced rows, after copying from them the unchanged values that the batch's updates omit.</summary>
+    private async Task ApplyAsync(TableBatch batch, TableFile file, CancellationToken ct)
+    {
+        var (keys, changes) = (await KeysOfAsync(file, ct), batch.Changes);
+        var replaced = Find(keys, changes);
+        if (replaced.Count == 0) return;
+        var isDeleted = await PositionDeletes.ReadAsync(folder, file, files.DeletesOf(file), ct);
+        replaced.RemoveAll(isDeleted.Get);
+        var rivals = replaced.FindAll(row => changes.HasRival(KeyAt(keys, row)));
+        var newer = rivals.Zip(await TimestampsAsync(file, rivals, ct))
+            .Where(each => changes.Compete(KeyAt(keys, each.First), each.Second)).Select(each => each.First).ToHashSet();
+        replaced.RemoveAll(newer.Contains);
+
+        // A row of another partition passes nothing on, because later changes in that partition may still be unread.
+        await InheritAsync(file, keys, replaced.FindAll(row => changes.Incomplete.ContainsKey(KeyAt(keys, row))), batch, ct);
+        await DeleteAsync(file, isDeleted, replaced, ct);
+    }
 
     private async Task InheritAsync(TableFile file, byte[] keys, List<int> positions, TableBatch batch, CancellationToken ct)
     {

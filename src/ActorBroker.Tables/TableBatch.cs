@@ -328,14 +328,14 @@ internal sealed class TableBatch
         if (change.Action == RowAction.Delete)
         {
             State.Keys.Accept(key);
-            Changes.Delete(key);
+            Changes.Delete(key, record.Timestamp);
             return;
         }
 
         var names = origin.IsChangeEvent && _rawValue is null ? change.Unchanged() : [];
         var row = AddRow(record, change.Typed, change.Json, origin, isUpsert: true);
         UnchangedField[] unchanged = names is [] ? [] : [.. names.Select(name => Omit(row, name, origin)).OfType<UnchangedField>()];
-        Changes.Upsert(key, row, unchanged, State.Keys.Accept(key));
+        Changes.Upsert(key, row, record.Timestamp, unchanged, State.Keys.Accept(key));
     }
 
     /// <summary>Removes the placeholder of an unchanged field from a row.</summary>

@@ -15,8 +15,8 @@ internal static class TableCleaner
         TableFolder folder, TableCommit committed, TimeSpan delay, TimeProvider clock, CancellationToken ct)
     {
         await Task.Delay(delay, clock, ct);
-        HashSet<string> referenced = [committed.MetadataUrl];
         var metadata = new TableMetadata(JsonNode.Parse(committed.Metadata)!);
+        HashSet<string> referenced = [committed.MetadataUrl, .. metadata.ReadState().Keys.Deletes?.UrlsIn(metadata.Location) ?? []];
         foreach (var list in metadata.ManifestLists)
         {
             referenced.Add(list);

@@ -135,7 +135,7 @@ internal sealed class TableRun(
         if (table.HasChanges || expiresSnapshots) await CommitAsync(table, options, null, ct);
     }
 
-    /// <summary>The status shows a loss until it is accepted. Queries read only the table, which has it as a notice for a day.</summary>
+    /// <summary>The status shows a loss, and queries fail, until it is accepted. The table has it as a notice for a day.</summary>
     private void Raise(TableState state, string cause, string because)
     {
         state.Alarms.Notify(cause, _losses[cause] = $"{because} (the table may differ from its topic)", isLoss: true);
@@ -236,8 +236,7 @@ internal sealed class TableRun(
         }
         else if (batch is { State.Latest: null, Rejections: [var first, ..] })
         {
-            // Plain records have no source to differ from, so this is no known loss.
-            batch.State.Alarms.Notify("unreadable", "the table lacks unreadable records, which are in "
+            Raise(batch.State, "unreadable", "the table lacks unreadable records, which are in "
                 + $"{context.Name}{InternalNames.DeadLettersSuffix}. At {first.Origin}, {first.Reason}");
         }
 
@@ -245,16 +244,9 @@ internal sealed class TableRun(
         await CommitAsync(table, options, batch, ct);
     }
 
-    /// <summary>Why the table may have surplus or missing rows from this batch on.</summary>
+    /// <summary>Why the table may have missing rows from this batch on.</summary>
     private string? FindRowMismatchWarning(TableWriter table, TableBatch batch, TableOptions options)
     {
-        // This check skips tables of change events. For those, KeyHistory raises its own alarm, which the next truncate clears.
-        if (batch is { Mode: TableMode.Upsert, State.Latest: null } && table.RowCount > 0 && batch.Offsets.Count > table.Offsets.Length)
-        {
-            return "partitions were added, so a key that moves to another one has two rows: "
-                + "write a tombstone for it to its old partition";
-        }
-
         if (batch is not { Mode: TableMode.Append, Gap: null } || options.CompactionLagMs is not { } lagMs) return null;
 
         // Transaction markers and aborted records leave gaps too, so only the age of the records can rule compaction out.

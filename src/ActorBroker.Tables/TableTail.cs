@@ -1,9 +1,15 @@
 using ActorBroker.Client;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Running;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tables;
+
+/// <param name="TimeMax">How long one batch is read. The reading fails if no record has arrived by then.</param>
+/// <param name="OnRecord">Receives each record, with its rejection if it did not become a row.</param>
+internal sealed record TailReading(
+    TimeProvider Clock, TimeSpan TimeMax, Action<ConsumeResult<byte[], byte[]>, Rejection?>? OnRecord = null);
 
 /// <summary>Reads the committed records that follow a table's offsets.</summary>
 internal static class TableTail
@@ -19,44 +25,41 @@ internal static class TableTail
     public static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Applies all records that were committed before the call, without preparing a version.</summary>
-    /// <returns>The number of records that the table has rejected.</returns>
-    public static async Task<long> CatchUpAsync(TableWriter table, BrokerClient client, RecordCodecs codecs, CancellationToken ct)
+    public static async Task CatchUpAsync(
+        TableWriter table, BrokerClient client, RecordCodecs codecs, TailReading reading, CancellationToken ct)
     {
         var topic = await RequireTopicAsync(table, client, ct);
-        var (ends, rejected) = (await OffsetsAsync(client.Admin, topic, OffsetSpec.ConfirmedLatest, ct), 0L);
+        var ends = await OffsetsAsync(client.Admin, topic, OffsetSpec.ConfirmedLatest, ct);
         while (LagOf(table.Offsets, ends) > 0)
         {
-            var batch = await ReadAsync(table, ends, client, codecs, TimeProvider.System, ct);
-            if (batch.Gap is { } gap) throw new ConnectorException($"{gap.Origin}: {gap.Reason}");
+            var batch = await ReadAsync(table, ends, client, codecs, reading, ct);
+            if (batch.Gap is { } gap) throw GapFailure(table, topic, gap);
             await table.WriteAsync(batch, ct);
-            rejected += batch.Rejections.Count;
 
             // A column conversion recognizes the files that it has yet to rewrite by their version, so each batch needs a new version.
             table.Folder.NextVersion++;
         }
-
-        return rejected;
     }
 
     /// <returns>An offset for each partition. An end offset is the last stable offset, so it excludes open transactions.</returns>
-    public static async Task<long[]> OffsetsAsync(BrokerAdmin admin, TopicDescription topic, OffsetSpec spec, CancellationToken ct)
-    {
-        TopicPartition[] all = [.. Enumerable.Range(0, topic.Partitions.Length).Select(number => new TopicPartition(topic.Name, number))];
-        var found = await admin.OffsetsAsync(all, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct);
-        return Array.ConvertAll(all, partition => found[partition].Offset.Value);
-    }
+    public static Task<long[]> OffsetsAsync(BrokerAdmin admin, TopicDescription topic, OffsetSpec spec, CancellationToken ct) =>
+        OffsetsAsync(admin, topic.Name, topic.Partitions.Length, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, ct);
 
     public static long LagOf(IReadOnlyList<long> offsets, long[] ends) =>
         ends.Select((end, partition) => Math.Max(0, end - offsets.ElementAtOrDefault(partition))).Sum();
 
     /// <summary>Reads up to the ends, or until the batch is full.</summary>
-    public static async Task<TableBatch> ReadAsync(
-        TableWriter table, long[] ends, BrokerClient client, RecordCodecs codecs, TimeProvider clock, CancellationToken ct)
+    public static Task<TableBatch> ReadAsync(
+        TableWriter table, long[] ends, BrokerClient client, RecordCodecs codecs, TimeProvider clock, CancellationToken ct) =>
+        ReadAsync(table, ends, client, codecs, new TailReading(clock, ReadTimeMax), ct);
+
+    private static async Task<TableBatch> ReadAsync(
+        TableWriter table, long[] ends, BrokerClient client, RecordCodecs codecs, TailReading reading, CancellationToken ct)
     {
         var batch = table.NewBatch();
         codecs.ForgetUnknown();
         var ranges = await RangesAsync(batch, table.Metadata.Topic, ends, client.Admin, ct);
-        using var timeout = new CancellationTokenSource(ReadTimeMax, clock);
+        using var timeout = new CancellationTokenSource(reading.TimeMax, reading.Clock);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         foreach (var group in ranges.Chunk(PartitionsAtOnceMax).TakeWhile(_ => !batch.IsFull && !timeout.IsCancellationRequested))
         {
@@ -68,7 +71,9 @@ internal static class TableTail
             {
                 await foreach (var record in consumer.WithCancellation(limit.Token))
                 {
+                    var rejected = batch.Rejections.Count;
                     await batch.AddAsync(record, codecs, ct);
+                    reading.OnRecord?.Invoke(record, batch.Rejections.Count > rejected ? batch.Rejections[^1] : null);
                     if (batch.IsFull) break;
                 }
 
@@ -87,9 +92,26 @@ internal static class TableTail
             }
         }
 
-        await RequireTopicAsync(table, client, ct);
+        var topic = await RequireTopicAsync(table, client, ct);
+        if (ends.Length > 1 && (batch.Changes.HasDeletes || batch.State.Keys.Deletes is not null))
+        {
+            batch.Changes.LogEnds = await OffsetsAsync(client.Admin, topic.Name, ends.Length, OffsetSpec.Latest, ct);
+        }
+
         return LagOf(batch.Offsets, ends) < LagOf(table.Offsets, ends) ? batch : throw new ConnectorException(
-            $"no records of {ranges[0].Partition} arrived within {ReadTimeMax.TotalSeconds} s: check that the partition has a leader");
+            $"no records of {ranges[0].Partition} arrived within {reading.TimeMax.TotalSeconds} s: check that the partition has a leader");
+    }
+
+    private static ConnectorException GapFailure(TableWriter table, TopicDescription topic, Rejection gap) => new(table.Version is null
+        ? $"{gap.Origin}: the records were deleted while they were being read: repeat the query"
+        : $"{gap.Origin}: {gap.Reason}. To go without them, wait for the table's next commit, and run "
+            + KnownLosses.AcceptCommand(TableNames.ConnectorOf(topic.Name, topic.Id), topic.Name));
+
+    private static async Task<long[]> OffsetsAsync(BrokerAdmin admin, string topic, int partitions, OffsetSpec spec, CancellationToken ct)
+    {
+        TopicPartition[] all = [.. Enumerable.Range(0, partitions).Select(number => new TopicPartition(topic, number))];
+        var found = await admin.OffsetsAsync(all, spec, ct: ct);
+        return Array.ConvertAll(all, partition => found[partition].Offset.Value);
     }
 
     private static async Task<TopicDescription> RequireTopicAsync(TableWriter table, BrokerClient client, CancellationToken ct) =>

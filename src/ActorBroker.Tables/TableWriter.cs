@@ -21,7 +21,8 @@ internal sealed class TableWriter : IDisposable
     private TableWriter(TableContext tableContext, TableFolder folder, TableMetadata metadata, TimeProvider clock)
     {
         (_tableContext, Folder, Metadata, _clock, _files) = (tableContext, folder, metadata, clock, new FileSet(folder));
-        (_keys, Columns, Offsets) = (new(tableContext, folder, _files), IcebergSchema.FromStruct(metadata.Schema), metadata.Offsets);
+        _keys = new(tableContext, folder, _files, metadata.Location);
+        (Columns, Offsets) = (IcebergSchema.FromStruct(metadata.Schema), metadata.Offsets);
         (_columnMigration, State) = (new(folder, _files), metadata.ReadState());
     }
 
@@ -51,7 +52,10 @@ internal sealed class TableWriter : IDisposable
 
     public long RowCount => Files.Sum(file => file.ReferencedDataFile is null ? file.Rows : -file.Rows);
 
-    public bool NeedsMerge => State.ConvertBefore > 0 || MergePlan.Next(_files, Folder.NextVersion).Count > 0;
+    /// <summary>Whether a key may have several rows, until <see cref="MergeAsync"/>. See <see cref="RepeatedKeys"/>.</summary>
+    public bool MayRepeatKeys => !State.Keys.AreUnique && Offsets.Length > 1 && Metadata.Layout.Mode == TableMode.Upsert;
+
+    public bool NeedsMerge => MayRepeatKeys || State.ConvertBefore > 0 || MergePlan.Next(_files, Folder.NextVersion).Count > 0;
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -65,6 +69,7 @@ internal sealed class TableWriter : IDisposable
         var folder = new TableFolder(tableContext.Store, location, tableContext.NewId());
         var table = new TableWriter(tableContext, folder, TableMetadata.Create(id, location, options), clock);
         table.Apply(options);
+        table.State.Keys.AreUnique = true;
         return table;
     }
 
@@ -124,6 +129,13 @@ internal sealed class TableWriter : IDisposable
     /// <summary>One bounded step of converting a column, or of merging small files and removing deleted rows.</summary>
     public async Task MergeAsync(CancellationToken ct)
     {
+        if (MayRepeatKeys)
+        {
+            _hasRecords |= await new RepeatedKeys(Folder, _files, _keys).DeleteOlderRowsAsync(ct);
+            (State.Keys.AreUnique, _hasMerges) = (true, true);
+            return;
+        }
+
         if (State.ConvertBefore > 0)
         {
             await MigrateColumnsAsync(ct);

@@ -1,7 +1,9 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Running;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Connectors;
 
 namespace ActorBroker.Tables.Catalogs;
 
@@ -64,6 +66,15 @@ internal sealed class TableLocator(BrokerClient client, string group = Connector
             var last = await LastMetadataUrlAsync(new TopicPartitionStart(partition, start) { End = end }, ct).ConfigureAwait(false);
             if (last.IsFound || window >= end.Value) return last.Url;
         }
+    }
+
+    /// <returns>The table's known losses that have not been accepted, with their remedies; empty if there are none. Null if the
+    /// connector has recorded no loss at all, as after a restore, so that only the table's own notices can tell.</returns>
+    public async Task<string?> LossesAsync(string topic, Guid topicId, CancellationToken ct)
+    {
+        if (WriterOf(await _connectors.ListAsync(ct: ct).ConfigureAwait(false), topic, topicId) is not { } writer) return null;
+        var state = new StateView(await _connectors.ReadPositionsAsync(writer, ct: ct).ConfigureAwait(false));
+        return KnownLosses.AlarmOf(writer.Name, state) ?? (state.Has(TableWriterState.LossNoticedAtMs) ? "" : null);
     }
 
     private static ConnectorDescription? WriterOf(IReadOnlyDictionary<string, ConnectorDescription> connectors, string topic, Guid id) =>

@@ -135,14 +135,25 @@ public sealed class DefinitionChangeTests
         Assert.Contains("change events with a key are appended", await _table.AlarmAsync(), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("""{"t_id":0}""", 2), InlineData("""{"id":0}""", 3)]
-    public async Task Other_key_names_or_more_partitions_are_an_alarm_until_a_truncate(string key, int partitions)
+    [Fact]
+    public async Task A_row_that_moves_to_an_added_partition_is_replaced_without_an_alarm()
+    {
+        var source = new SourceTableModel(1, "1 id int32, 2 n int32");
+        await _table.CommitAsync(source.Row(0, "'id':0,'n':1"));
+        _table.TopicPartitions = 3;
+
+        await _table.CommitAsync(source.Row(0, "'id':0,'n':2") with { TopicPartition = new("items", 2), TimestampMs = 1 });
+
+        Assert.Equal(["0|2"], await _table.RowsAsync());
+        Assert.Null(await _table.AlarmAsync());
+    }
+
+    [Fact]
+    public async Task Other_key_names_are_an_alarm_until_a_truncate()
     {
         var source = new SourceTableModel(1, "1 id int32");
         await _table.CommitAsync(source.Row(0, "'id':0"));
-        var changed = source.Row(0, "'id':0") with { Key = Batches.Bytes(key) };
-        _table.TopicPartitions = partitions;
+        var changed = source.Row(0, "'id':0") with { Key = Batches.Bytes("""{"t_id":0}""") };
 
         await _table.CommitAsync(changed);
         Assert.Contains("rows may appear twice", await _table.AlarmAsync(), StringComparison.Ordinal);

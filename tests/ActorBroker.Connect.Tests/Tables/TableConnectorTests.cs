@@ -39,7 +39,7 @@ public sealed class TableConnectorTests
     }
 
     [Fact]
-    public async Task Added_partitions_and_gaps_in_a_compacted_topic_are_alarms()
+    public async Task Gaps_in_a_compacted_topic_are_an_alarm_and_added_partitions_are_none()
     {
         var store = new MemoryObjectStore();
         await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(store)));
@@ -62,8 +62,10 @@ public sealed class TableConnectorTests
 
         Assert.Null(await AlarmAsync("safe", "3"));
         await AwaitAlarmAsync("events", "compaction may have removed records");
-        await harness.ProduceAsync("state", ("b", """{"n":2}"""));
-        await AwaitAlarmAsync("state", "partitions were added");
+        await using var moved = harness.Client.CreateProducer<string, string>();
+        await moved.SendAsync(new("state", "a", """{"n":2}""") { Partition = 1 });
+        Assert.Null(await AlarmAsync("state", "3,1"));
+        await harness.AwaitEntryAsync("state", "rows", "1");
 
         async Task<string?> AlarmAsync(string topic, string offsets)
         {
@@ -108,7 +110,9 @@ public sealed class TableConnectorTests
         var url = (await harness.AwaitEntryAsync("logs", "offsets", "1"))["metadata"];
         using var table = await TableWriter.OpenAsync(new(store), url, TimeProvider.System, default);
         Assert.Contains(reason, table.Alarm, StringComparison.Ordinal);
-        await harness.StatusAsync(await harness.TableOfAsync("logs"), status => status.Lag?.Alarm == table.Alarm);
+        await harness.StatusAsync(
+            await harness.TableOfAsync("logs"),
+            status => status.Lag?.Alarm?.StartsWith(table.Alarm!, StringComparison.Ordinal) == true);
     }
 
     [Theory]

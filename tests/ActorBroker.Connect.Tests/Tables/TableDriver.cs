@@ -28,6 +28,9 @@ internal sealed class TableDriver(IObjectStore store, TableLayout? layout = null
 
     public int TopicPartitions { get; set; } = 2;
 
+    /// <summary>The end of each partition of the log, if the table has yet to read some records.</summary>
+    public long[] LogEnds { get; set; } = [];
+
     public static ConsumeResult<byte[], byte[]> Record(string? key, string? value) =>
         new(new("items", 0), Offset.Zero, 0, Batches.Bytes(key), Batches.Bytes(value), [], default);
 
@@ -50,6 +53,7 @@ internal sealed class TableDriver(IObjectStore store, TableLayout? layout = null
             await batch.AddAsync(record with { Offset = new(batch.Offsets.ElementAtOrDefault(record.Partition)) }, Codecs, default);
         }
 
+        batch.Changes.LogEnds = LogEnds;
         await table.WriteAsync(batch, default);
         await table.PrepareAsync(Retention, default);
         if (table.NeedsMerge)
