@@ -35,5 +35,8 @@ internal sealed class BucketSource(CommandContext context) : ITableSource
         }
     }
 
+    public async Task<string?> LossesAsync(TopicDescription topic, CancellationToken ct) =>
+        await new TableLocator(await context.ClientAsync()).LossesAsync(topic.Name, topic.Id, ct);
+
     public void Dispose() => _stores.ForEach(store => store.Dispose());
 }

@@ -39,7 +39,7 @@ internal sealed class CatalogSource : ITableSource
 
     public async Task<StoredTable?> FindAsync(TopicDescription topic, CancellationToken ct)
     {
-        var path = $"v1/namespaces/{TableLocator.Namespace}/tables/{Uri.EscapeDataString(topic.Name)}";
+        var path = PathOf(topic);
         var response = await GetAsync(path, ct);
         var body = Parse(response.Body);
         if (TypeOf(body) == "NoSuchTableException") return null;
@@ -58,7 +58,21 @@ internal sealed class CatalogSource : ITableSource
         });
     }
 
+    public async Task<string?> LossesAsync(TopicDescription topic, CancellationToken ct)
+    {
+        var response = await GetAsync($"{PathOf(topic)}/losses", ct);
+        return response.Status switch
+        {
+            HttpStatusCode.OK => Parse(response.Body)?["losses"]?.ToString(),
+            HttpStatusCode.NotFound => null,    // a node of a release before 2.0
+            _ => throw FailureOf(response),
+        };
+    }
+
     public void Dispose() => _http.Dispose();
+
+    private static string PathOf(TopicDescription topic) =>
+        $"v1/namespaces/{TableLocator.Namespace}/tables/{Uri.EscapeDataString(topic.Name)}";
 
     /// <summary>A user's concurrent queries share one request limit, and the node answers 503 while its object store does. A proxy in
     /// front of a restarting node answers 502 or 504.</summary>

@@ -1,3 +1,5 @@
+using ActorBroker.Cli;
+using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Tables.Catalogs;
@@ -9,30 +11,21 @@ namespace ActorBroker.Query;
 /// <param name="parent">Null: the default directory.</param>
 internal sealed class FileCache(string? parent, TimeProvider clock)
 {
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private static readonly TimeSpan UnusedMax = TimeSpan.FromDays(1);
-
-    /// <summary>A subdirectory, because everything in it is subject to deletion.</summary>
-    private readonly string _root = Path.GetFullPath(Path.Combine(parent ?? DefaultParent(), "actorbroker-query-cache"));
+    private readonly string _root = QueryCache.RootOf(parent);
 
     private DateTime Now => clock.GetUtcNow().UtcDateTime;
 
-    /// <returns>The path of the complete copy.</returns>
-    public async Task<string> GetAsync(string name, ReadRange read, CancellationToken ct)
+    /// <summary>Deletes some of the copies in a folder.</summary>
+    public static void Delete(string folder, Func<FileInfo, bool> isUnwanted)
     {
-        var path = Path.Combine(_root, name);
-        if (!File.Exists(path)) await DownloadAsync(name, read, path, ct);
-        File.SetLastWriteTimeUtc(path, Now);
-        return path;
-    }
-
-    public void RemoveUnused()
-    {
-        if (!Directory.Exists(_root)) return;
-        foreach (var file in new DirectoryInfo(_root).EnumerateFiles("*", SearchOption.AllDirectories))
+        if (!Directory.Exists(folder)) return;
+        foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories))
         {
             try
             {
-                if (Now - file.LastWriteTimeUtc > UnusedMax) file.Delete();
+                if (file.Name != CachedTable.LockName && isUnwanted(file)) file.Delete();
             }
             catch (Exception cause) when (SharingRetry.IsInUse(cause))
             {
@@ -41,8 +34,27 @@ internal sealed class FileCache(string? parent, TimeProvider clock)
         }
     }
 
-    private static string DefaultParent() =>
-        Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+    public string PathOf(string name) => Path.GetFullPath(Path.Combine(_root, name));
+
+    /// <param name="isDownloaded">Whether the query will add files.</param>
+    /// <returns>Null if the table has no files here, and gets none.</returns>
+    public async Task<CachedTable?> UseAsync(TopicDescription topic, bool isDownloaded, CancellationToken ct)
+    {
+        var folder = PathOf(TableLocator.FolderOf(topic.Name, topic.Id));
+        if (isDownloaded) CreateFolder(folder);
+        return Directory.Exists(folder) ? await CachedTable.OpenAsync(folder, clock, ct) : null;
+    }
+
+    /// <returns>The path of the complete copy.</returns>
+    public async Task<string> GetAsync(string name, ReadRange read, CancellationToken ct)
+    {
+        var path = PathOf(name);
+        if (!File.Exists(path)) await DownloadAsync(name, read, path, ct);
+        File.SetLastWriteTimeUtc(path, Now);
+        return path;
+    }
+
+    public void RemoveUnused() => Delete(_root, file => Now - file.LastWriteTimeUtc > UnusedMax);
 
     private static void MoveIntoPlace(string partial, string path)
     {
@@ -56,11 +68,17 @@ internal sealed class FileCache(string? parent, TimeProvider clock)
         }
     }
 
+    /// <summary>The root keeps other users out of all that is below it, even if something else has created it.</summary>
+    private void CreateFolder(string folder)
+    {
+        Directory.CreateDirectory(_root);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_root, OwnerOnly | UnixFileMode.UserExecute);
+        Directory.CreateDirectory(folder);
+    }
+
     private async Task DownloadAsync(string name, ReadRange read, string path, CancellationToken ct)
     {
-        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(_root, OwnerOnly);
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        CreateFolder(Path.GetDirectoryName(path)!);
         var partial = $"{path}.{Path.GetRandomFileName()}";
         using var rented = BatchLease.Rent(TableLocator.ReadBytesMax);
         var buffer = rented.Bytes;
@@ -68,6 +86,7 @@ internal sealed class FileCache(string? parent, TimeProvider clock)
         {
             await using (var file = File.Create(partial))
             {
+                if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
                 for (var count = buffer.Length; count == buffer.Length;)
                 {
                     count = await read(name, file.Position, buffer, ct);

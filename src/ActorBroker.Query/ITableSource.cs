@@ -16,6 +16,9 @@ internal interface ITableSource : IDisposable
 
     /// <returns>Null if the topic has no table.</returns>
     Task<StoredTable?> FindAsync(TopicDescription topic, CancellationToken ct);
+
+    /// <inheritdoc cref="TableLocator.LossesAsync"/>
+    Task<string?> LossesAsync(TopicDescription topic, CancellationToken ct);
 }
 
 /// <summary>The committed version of a table.</summary>

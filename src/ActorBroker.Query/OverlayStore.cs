@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Objects;
 using ActorBroker.Tables.Catalogs;
 
@@ -9,12 +10,16 @@ namespace ActorBroker.Query;
 internal sealed class OverlayStore(StoredTable? stored, FileCache cache, string scratch) : IObjectStore
 {
     private readonly FolderObjectStore _written = new(scratch);
+    private readonly ConcurrentQueue<string> _downloaded = [];
 
     public string Location => stored?.Location ?? _written.Location;
 
     /// <summary>Returns a local file with an object's content, downloading it if necessary.</summary>
-    public Task<string> PathOfUrlAsync(string url, CancellationToken ct) =>
-        PathOfAsync(url.StartsWith($"{Location}/", StringComparison.Ordinal) ? url[(Location.Length + 1)..] : url, ct);
+    public Task<string> PathOfUrlAsync(string url, CancellationToken ct) => PathOfAsync(NameOf(url), ct);
+
+    /// <summary>The paths in the cache of all that has been read so far, and of these files, whether they have been read or not.</summary>
+    public HashSet<string> CachedPathsWith(IEnumerable<string> urls) =>
+        [.. _downloaded.Concat(urls.Select(NameOf)).Where(TableLocator.IsObjectName).Select(cache.PathOf)];
 
     public async Task<int> ReadAsync(string name, long position, Memory<byte> into, CancellationToken ct)
     {
@@ -43,12 +48,15 @@ internal sealed class OverlayStore(StoredTable? stored, FileCache cache, string 
 
     public void Dispose() => _written.Dispose();
 
+    private string NameOf(string url) => url.StartsWith($"{Location}/", StringComparison.Ordinal) ? url[(Location.Length + 1)..] : url;
+
     private async Task<string> PathOfAsync(string name, CancellationToken ct)
     {
         if (!TableLocator.IsObjectName(name)) throw new InvalidDataException($"The table names a file outside {Location}: {name}");
         var written = Path.Combine(scratch, name);
-        return stored is null || File.Exists(written) ? written
-            : stored.Folder is { } folder ? Path.Combine(folder, name)
-            : await cache.GetAsync(name, stored.ReadAsync, ct);
+        if (stored is null || File.Exists(written)) return written;
+        if (stored.Folder is { } folder) return Path.Combine(folder, name);
+        _downloaded.Enqueue(name);
+        return await cache.GetAsync(name, stored.ReadAsync, ct);
     }
 }

@@ -14,10 +14,11 @@ namespace ActorBroker.Query;
 /// <summary>One query: makes each topic that it names a view, runs it, and prints the result.</summary>
 /// <remarks>The table's own writer applies the log after the snapshot's offsets, into a temporary folder. So those records become
 /// the same rows, updates and deletes that they will be in the table.</remarks>
-internal sealed class QueryRun(CommandContext context, ITableSource source, string scratch)
+internal sealed class QueryRun(CommandContext context, ITableSource source, string scratch) : IDisposable
 {
     private const int DownloadsMax = 8;
     private readonly FileCache _cache = new(context.Get(QueryCommand.Cache), context.Io.Clock);
+    private readonly List<CachedTable> _cachedTables = [];
     private readonly RecordCodecs _codecs = new(RegistryAccess.Open(context, source.RegistryUrl));
     private readonly DateTimeOffset? _since = Times.Bound("--since", context.Get(QueryCommand.Since), context.Io.Clock.GetUtcNow());
 
@@ -27,10 +28,13 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
     {
         using ITableSource source =
             context.Get(QueryCommand.Catalog) is { } url ? new CatalogSource(context, url) : new BucketSource(context);
+
+        // Only its owner can read this folder.
         var scratch = Directory.CreateTempSubdirectory("actorbroker-query-");
         try
         {
-            await new QueryRun(context, source, scratch.FullName).ExecuteAsync(context.Get(QueryCommand.Sql));
+            using var run = new QueryRun(context, source, scratch.FullName);
+            await run.ExecuteAsync(context.Get(QueryCommand.Sql));
         }
         catch (Exception failed) when (failed is DuckDBException or ConnectorException or InvalidDataException or ObjectStoreException)
         {
@@ -42,6 +46,8 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             scratch.Delete(recursive: true);
         }
     }
+
+    public void Dispose() => _cachedTables.ForEach(table => table.Dispose());
 
     private async Task ExecuteAsync(string sql)
     {
@@ -74,44 +80,45 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
     {
         var format = context.IsJson ? "json" : context.Get(QueryCommand.Format);
         await (format == "table"
-            ? ResultPrinter.PrintTableAsync(engine, sql, context.Output, context.Io)
+            ? ResultPrinter.PrintTableAsync(engine, sql, context.Output)
             : ResultPrinter.ExportAsync(engine, sql, format, Path.Combine(scratch, "result"), context.Io, Ct));
-    }
-
-    /// <summary>A topic of change events that has lost its start lacks the rows that have not changed since.</summary>
-    private async Task RefuseIfRowsExpiredAsync(TopicDescription topic)
-    {
-        var configs = (await context.Admin.DescribeConfigsAsync(topic.Name, ct: Ct)).ToDictionary(each => each.Name, each => each.Value);
-        var limit = ((string[])["retention.ms", "retention.bytes"]).FirstOrDefault(name => configs[name] is not ['-', ..]);
-        if (limit is null || configs["cleanup.policy"]?.Contains("delete", StringComparison.Ordinal) != true) return;
-        if ((await TableTail.OffsetsAsync(context.Admin, topic, OffsetSpec.Earliest, Ct)).All(start => start == 0)) return;
-        throw new CliException(
-            $"topic {topic.Name} lacks the rows whose change events have expired ({limit}={configs[limit]}): query only recent changes "
-            + $"with --since, or run `actorbroker topics alter {topic.Name} --config {limit}=-1` and take a snapshot at its source");
     }
 
     private async Task<string> ViewOfAsync(TopicDescription topic)
     {
-        var stored = await source.FindAsync(topic, Ct);
-        if (stored is null) await context.Io.WarnAsync($"topic {topic.Name} has no table (table.enable): reading all that its log retains");
-
+        var (stored, exactness) = (await source.FindAsync(topic, Ct), new Exactness(context, topic, _since));
+        var cached = await _cache.UseAsync(topic, isDownloaded: stored is { Folder: null }, Ct);
+        if (cached is not null) _cachedTables.Add(cached);
         using var store = new OverlayStore(stored, _cache, scratch);
-        var (tableContext, clock) = (new TableContext(store), context.Io.Clock);
         using var table = stored is null
-            ? TableWriter.Create(tableContext, await TableOptions.ReadAsync(context.Admin, topic.Name, topic.Id, Ct), clock)
-            : await TableWriter.OpenAsync(tableContext, stored.MetadataUrl, clock, Ct);
-        if (await TableTail.CatchUpAsync(table, await context.ClientAsync(), _codecs, Ct) is > 0 and var rejected)
-        {
-            await context.Io.WarnAsync($"topic {topic.Name}: left out {rejected} of the log's records, which do not fit the columns");
-        }
+            ? await CreateTableAsync(topic, store, exactness)
+            : await TableWriter.OpenAsync(new(store), stored.MetadataUrl, context.Io.Clock, Ct);
 
-        var hasDatabaseRows = table.Metadata.Layout.Mode == TableMode.Upsert && table.State.Latest is not null;
-        if (stored is null && _since is null && hasDatabaseRows) await RefuseIfRowsExpiredAsync(topic);
+        // Opening has read the version's metadata and manifests.
+        cached?.Current = store.CachedPathsWith(table.Files.SelectMany(file => (string[])[file.Path, file.KeysPath]));
+        if (stored is not null) await exactness.CheckStoredAsync(table, source);
+
+        var leftOut = new LeftOutRecords(_since);
+        var reading = new TailReading(context.Io.Clock, TimeSpan.FromSeconds(context.Get(SharedOptions.Timeout)), leftOut.Observe);
+        await TableTail.CatchUpAsync(table, await context.ClientAsync(), _codecs, reading, Ct);
+        await exactness.CheckRowsAsync(table, leftOut, isStored: stored is not null);
 
         // Merging rewrites the files that still hold a column's values in its earlier type.
-        while (stored is null && table.State.ConvertBefore > 0) await table.MergeAsync(Ct);
-        if (table.Alarm is { } alarm) await context.Io.WarnAsync($"topic {topic.Name}: {TextTable.Printable(alarm)}");
+        while (table.MayRepeatKeys || table.State.ConvertBefore > 0) await table.MergeAsync(Ct);
+        if (stored is null) await context.Io.WarnAsync($"topic {topic.Name} has no table (table.enable): reading all that its log retains");
+        if (table.AlarmOf(withLosses: false) is { } alarm) await context.Io.WarnAsync($"topic {topic.Name}: {TextTable.Printable(alarm)}");
+        return await ViewOfAsync(table, store);
+    }
 
+    private async Task<TableWriter> CreateTableAsync(TopicDescription topic, OverlayStore store, Exactness exactness)
+    {
+        var options = await TableOptions.ReadAsync(context.Admin, topic.Name, topic.Id, Ct);
+        await exactness.CheckNoTableAsync(options);
+        return TableWriter.Create(new(store), options, context.Io.Clock);
+    }
+
+    private async Task<string> ViewOfAsync(TableWriter table, OverlayStore store)
+    {
         var isHourly = table.Metadata.Layout.Partitioning == "hour";
         var first = _since?.ToUnixTimeSeconds() / (isHourly ? TimeSpan.SecondsPerHour : TimeSpan.SecondsPerDay);
         List<TableFile> local = [];

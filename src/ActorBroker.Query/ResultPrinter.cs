@@ -6,16 +6,20 @@ namespace ActorBroker.Query;
 /// <summary>Runs the user's statement and prints its result. DuckDB formats the values, so every SQL type is supported.</summary>
 internal static class ResultPrinter
 {
-    private const int TableRowsMax = 10_000;
+    /// <summary>Rows are aligned in groups of this many, so that a result may exceed memory.</summary>
+    private const int AlignedRowsMax = 10_000;
 
-    public static async Task PrintTableAsync(SqlEngine engine, string sql, ByteOutput output, CliIo io)
+    public static async Task PrintTableAsync(SqlEngine engine, string sql, ByteOutput output)
     {
-        var rows = engine.Read($"SELECT COLUMNS(*)::VARCHAR FROM {SourceOf(sql)} LIMIT {TableRowsMax + 1}").ToList();
-        var table = new TextTable([.. rows[0].Select(name => TextTable.Printable(name!))]);
-        foreach (var row in rows.Skip(1).Take(TableRowsMax)) table.Add([.. row]);
-        table.WriteTo(output);
-        await output.FlushAsync(CancellationToken.None);
-        if (rows.Count - 1 > TableRowsMax) await io.WarnAsync($"only the first {TableRowsMax} rows are shown: use --format csv or json");
+        string[]? heads = null;
+        foreach (var rows in engine.Read($"SELECT COLUMNS(*)::VARCHAR FROM {SourceOf(sql)}").Chunk(AlignedRowsMax))
+        {
+            var isFirst = heads is null;
+            var table = new TextTable(heads ??= [.. rows[0].Select(name => TextTable.Printable(name!))]);
+            foreach (var row in rows.Skip(isFirst ? 1 : 0)) table.Add([.. row]);
+            foreach (var line in table.Lines(output.Palette).Skip(isFirst ? 0 : 1)) output.WriteLine(line);
+            await output.FlushAsync(CancellationToken.None);
+        }
     }
 
     /// <summary>Goes through a file, so that a result may exceed memory and a failed query prints no rows.</summary>

@@ -59,13 +59,21 @@ internal static class TableView
     /// <summary>A delete names its data file by URL; the local copy has the same unique file name.</summary>
     private static string WithoutDeleted(Dictionary<int, string> names, IEnumerable<TableFile> data, IEnumerable<TableFile> deletes)
     {
-        var file = "_file";
-        while (names.Values.Contains(file, StringComparer.OrdinalIgnoreCase)) file += "_";
+        var (file, position) = (FreeName("_file"), FreeName("file_row_number"));
+        var withFile = $", filename = '{file}'";
+
+        // DuckDB cannot number the rows of a file that has a column of that name. An empty window keeps the order of a scan.
+        var numbered = position == "file_row_number" ? Scan(data, $"{withFile}, file_row_number = true")
+            : $"({string.Join(" UNION ALL ", data.Select(Numbered))})";
         return $"""
-            {Scan(data, $", filename = '{file}', file_row_number = true")} AS stored
+            {numbered} AS stored
             ANTI JOIN {Scan(deletes)} AS deleted
-            ON parse_filename(stored.{file}) = parse_filename(deleted.file_path) AND stored.file_row_number = deleted.pos
+            ON parse_filename(stored.{file}) = parse_filename(deleted.file_path) AND stored.{position} = deleted.pos
             """;
+
+        string Numbered(TableFile one) => $"SELECT *, row_number() OVER () - 1 AS {position} FROM {Scan([one], withFile)}";
+
+        string FreeName(string name) => names.Values.Contains(name, StringComparer.OrdinalIgnoreCase) ? FreeName($"{name}_") : name;
     }
 
     private static string Scan(IEnumerable<TableFile> files, string options = "")

@@ -109,6 +109,7 @@ internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, Requ
         Array.ForEach(standard, route => routes.MapMethods(route.Path, [route.Method], Serve(route.Handle)));
         routes.MapGet("/config", Serve((context, _, ct) => SendAsync(context, config, ct)));
         routes.MapGet(Table + "/file", Serve(ReadFileAsync));
+        routes.MapGet(Table + "/losses", Serve(ListLossesAsync));
         routes.MapPost("/oauth/tokens", context => pipeline.ServeAsync(context, CatalogTokenRoute.Api, tokens.IssueAsync));
         all.Map("/{**rest}", Serve(RefuseOtherAsync));
 
@@ -172,6 +173,13 @@ internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, Requ
 
         (context.Response.ContentType, context.Response.ContentLength) = ("application/octet-stream", count);
         await context.Response.Body.WriteAsync(buffer.Bytes[..count], ct);
+    }
+
+    /// <summary>Not part of Iceberg's API: tells <c>actorbroker query</c> whether the table is known to differ from its topic.</summary>
+    private async Task ListLossesAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
+    {
+        var topic = TopicOf(context, caller, AccessOperation.Read);
+        await SendAsync(context, new { losses = await Locator.LossesAsync(topic.Name, topic.Id, ct) }, ct);
     }
 
     /// <summary>Checks the ACL first, so that the response does not reveal whether a forbidden topic exists.</summary>

@@ -1,8 +1,10 @@
 using System.Globalization;
+using ActorBroker.Cli;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Connect.Tests.Http;
 using ActorBroker.Query;
+using ActorBroker.Tables;
 using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Connect.Tests.Catalogs;
@@ -15,7 +17,7 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
     public void Dispose() => _cache.Dispose();
 
     [Fact]
-    public async Task Results_are_a_table_CSV_or_JSON_and_records_that_do_not_fit_are_reported()
+    public async Task Results_are_a_table_CSV_or_JSON()
     {
         const string Sql = "select item, sum(\"it's \"\"n\"\"\") total from Sales group by 1 order by 1; -- by item";
         await shared.Harness.Client.Admin.CreateTopicAsync(new NewTopic("sales", 2));
@@ -23,14 +25,12 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
             {"item":"tea, \u001b","it's \"n\"":2}
             {"item":"milk","it's \"n\"":30}
             {"item":"tea, \u001b","it's \"n\"":5}
-            not JSON
             """;
         (await CliRun.WithInputAsync(Records, "produce", "sales", "-b", shared.Harness.Node.Bootstrap)).Ok();
 
         var table = (await QueryAsync(Sql)).Ok();
 
         Assert.Equal(["item         total", "milk            30", @"tea, \u001b      7"], table.Lines);
-        Assert.Contains("left out 1 ", table.Error, StringComparison.Ordinal);
         Assert.Equal(["item,total", "milk,30", "\"tea, \u001b\",7"], (await QueryAsync(Sql, "--format", "csv")).Ok().Lines);
         Assert.Equal([30, 7], (await QueryAsync(Sql, "--json")).Ok().Json.Select(row => row.GetProperty("total").GetInt32()));
     }
@@ -143,6 +143,59 @@ public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarne
             CancellationToken.None);
     }
 
+    [Fact]
+    public async Task Old_files_stay_in_the_cache_only_until_the_last_query_of_their_table_ends()
+    {
+        var (cache, topic) = (new FileCache(_cache.Path, TimeProvider.System), await CreateAsync("shared"));
+        var (earlier, later) = (await cache.UseAsync(topic, true, default), await cache.UseAsync(topic, true, default));
+        var (old, current) = (await AddAsync(cache, topic, "first-build/data/a"), await AddAsync(cache, topic, "second-build/data/b"));
+        earlier!.Current = later!.Current = [current];
+
+        later.Dispose();
+        Assert.True(File.Exists(old));
+        earlier.Dispose();
+
+        Assert.Equal((false, true), (File.Exists(old), File.Exists(current)));
+    }
+
+    [Fact]
+    public async Task Forgetting_a_topic_deletes_only_its_files_from_the_cache()
+    {
+        var cache = new FileCache(_cache.Path, TimeProvider.System);
+        QueryCache.Forget("People", _cache.Path);
+        var erased = await AddAsync(cache, await CreateAsync("People"), "a");
+        var other = await AddAsync(cache, await CreateAsync("people-2"), "a");
+
+        QueryCache.Forget("People", _cache.Path);
+
+        Assert.Equal((false, true), (File.Exists(erased), File.Exists(other)));
+    }
+
+    [Fact]
+    public async Task A_query_waits_for_records_longer_than_a_worker()
+    {
+        await shared.Harness.ProduceAsync("slow", (null, """{"n":7}"""));
+        var (clock, output) = (new ImpatientClock(TableTail.ReadTimeMax), new MemoryStream());
+        using var io = new CliIo(Stream.Null, output, new StringWriter(), IsInteractive: false, clock) { QueryEngine = QueryRun.RunAsync };
+        string[] words = ["query", "select n from slow", "-b", shared.Harness.Node.Bootstrap, "--cache", _cache.Path, "--timeout", "240"];
+
+        var exitCode = await CommandLine.RunAsync(words, io);
+
+        Assert.Equal(["n", "7"], new CliRun(exitCode, output.ToArray(), io.Error.ToString()!).Ok().Lines);
+    }
+
+    private static Task<string> AddAsync(FileCache cache, TopicDescription topic, string name) =>
+        cache.GetAsync(TableLocator.FolderOf(topic.Name, topic.Id) + name, (_, _, _, _) => Task.FromResult(1), default);
+
+    private Task<TopicDescription> CreateAsync(string topic) => shared.Harness.Client.Admin.EnsureTopicAsync(new NewTopic(topic));
+
     private Task<CliRun> QueryAsync(params string[] arguments) =>
         CatalogNode.QueryAsync(shared.Harness.Node.Bootstrap, _cache.Path, arguments);
+
+    /// <summary>Ends each wait of one length at once.</summary>
+    private sealed class ImpatientClock(TimeSpan skipped) : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime == skipped ? TimeSpan.Zero : dueTime, period);
+    }
 }

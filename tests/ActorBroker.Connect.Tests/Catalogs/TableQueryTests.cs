@@ -1,3 +1,5 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client.Connectors;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Tests.Hosting;
 
@@ -58,6 +60,69 @@ public sealed class TableQueryTests(SecuredNode node)
 
         Assert.NotEmpty(keyFiles);
         Assert.Equal(("15", "15"), (throughNode.Lines[1], direct.Lines[1]));
+    }
+
+    [Fact]
+    public async Task A_column_may_have_the_name_that_DuckDB_gives_to_row_numbers()
+    {
+        await node.CreateTableAsync(
+            "numbered", "upsert", [.. "abcdef".Select((key, i) => ($"{key}", $$"""{"File_Row_Number":{{5 - i}}}"""))]);
+        await node.CommitAsync("numbered", ("b", null));
+
+        var run = await node.QueryAsync("admin", "select _key, file_row_number from numbered where file_row_number < 5 order by 1");
+
+        Assert.Equal(["c,3", "d,2", "e,1", "f,0"], run.Ok().Lines[1..]);
+    }
+
+    [Theory, InlineData("gapped"), InlineData("unkeyed")]
+    public async Task A_table_that_lacks_records_fails_its_queries_until_the_loss_is_accepted(string topic)
+    {
+        string[] catalog = ["--catalog", $"{node.Url}/iceberg"];
+        var (sql, connectors) = ($"select sum(n) from {topic}", new ConnectorCatalog(node.Administrator));
+        await node.CreateTableAsync(topic, "upsert", ("a", """{"n":1}"""));
+        await node.AddReaderAsync($"{topic}-reader", topic);
+        await node.PauseTableAsync(topic);
+        await node.SendAsync(topic, (topic == "gapped" ? "b" : null!, """{"n":2}"""));
+        if (topic == "gapped") await node.Administrator.Admin.DeleteRecordsAsync(new(topic, 0), new(2));
+
+        var inLog = (await node.QueryAsync("admin", sql)).FailedWith(1);
+        var writer = (await connectors.ListAsync()).Values.Single(each => each.Settings["topic"] == topic);
+        await connectors.PutAsync(writer with { Goal = ConnectorGoal.Run });
+        await node.CommitAsync(topic, ("c", """{"n":4}"""));
+        var inTable = (await node.QueryAsync("admin", sql)).FailedWith(1);
+        var throughNode = (await node.QueryAsync($"{topic}-reader", sql, catalog)).FailedWith(1);
+
+        var accept = $"connect accept {writer.Name} {topic}";
+        Assert.All([inLog, inTable, throughNode], run => Assert.Contains($"`actorbroker {accept}`", run.Error, StringComparison.Ordinal));
+        (await CliRun.OfAsync([.. accept.Split(' '), "-b", node.Bootstrap, "-F", $"{node.Process.Folder}/client.properties"])).Ok();
+        Assert.All(
+            [await node.QueryAsync("admin", sql), await node.QueryAsync($"{topic}-reader", sql, catalog)],
+            run => Assert.Equal(("5", ""), (run.Ok().Lines[1], run.Error)));
+    }
+
+    [Fact]
+    public async Task The_cache_is_private_and_keeps_only_the_files_of_the_current_version()
+    {
+        var cache = Path.Combine(node.Process.Folder, "it's [a] cache");
+        await node.CreateTableAsync("cached", "upsert", ("a", """{"n":1}"""));
+        var first = await CachedAfterQueryAsync();
+
+        await node.CommitAsync("cached", ("a", """{"n":2}"""));
+        var second = await CachedAfterQueryAsync();
+
+        Assert.Contains(second, file => file.EndsWith(".parquet", StringComparison.Ordinal));
+        Assert.Empty(first.Intersect(second));
+        foreach (var file in second)
+        {
+            if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        }
+
+        async Task<string[]> CachedAfterQueryAsync()
+        {
+            (await node.QueryAsync("admin", "select n from cached", "--catalog", $"{node.Url}/iceberg")).Ok();
+            var files = Directory.GetFiles(cache, "0*", SearchOption.AllDirectories);
+            return Array.FindAll(files, file => file.Contains("table-cached-", StringComparison.Ordinal));
+        }
     }
 
     [Theory]

@@ -57,7 +57,7 @@ internal sealed class HttpCases(string trashEntry, string schemaGuid)
         Case($"POST {Table}/metrics", new AnyUser("the report is discarded")),
         Case($"GET {Namespace}/tables", new AnyUser("it is filtered, which RestCatalogTests checks on a node with tables")),
         Case($"HEAD {Table}", new Needs("Describe Topic t")),
-        .. Cases(new Needs("Read Topic t"), $"GET {Table}", $"GET {Table}/file"),
+        .. Cases(new Needs("Read Topic t"), $"GET {Table}", $"GET {Table}/file", $"GET {Table}/losses"),
     ];
 
     private IEnumerable<HttpCase> Console =>
