@@ -7,10 +7,12 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 namespace ActorBroker.Connect.Tests.Tables;
 
 /// <summary>A key has one current row, although added partitions have moved it.</summary>
-public sealed class MovedKeyTests
+public sealed class MovedKeyTests : IDisposable
 {
     private const int Partitions = 5;
     private readonly MemoryObjectStore _store = new();
+
+    public void Dispose() => _store.Dispose();
 
     [Theory]
     [InlineData(1, false), InlineData(2, true), InlineData(3, false), InlineData(4, true), InlineData(5, false), InlineData(6, true)]
