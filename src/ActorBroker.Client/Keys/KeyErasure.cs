@@ -8,13 +8,17 @@ namespace ActorBroker.Client;
 /// <summary>What a partition's leader has appended for an erasure. It has the keys' hashes, and not their text.</summary>
 internal sealed record ErasureReceipt(Guid TopicId, int Partition, byte[] Batches)
 {
+    /// <summary>The own name of the deleted topic that a copy's erasure has gone on to; null for the copy itself.</summary>
+    public string? Origin { get; init; }
+
     public static ErasureReceipt Parse(string text) =>
-        text.Split('.') is [var id, var digits, var batches] && Guid.TryParse(id, out var topicId) && Base64Url.IsValid(batches)
-        && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-            ? new(topicId, partition, Base64Url.DecodeFromChars(batches))
+        text.Split('.', 4) is [var id, var digits, var batches, .. var origin] && Guid.TryParse(id, out var topicId)
+        && Base64Url.IsValid(batches) && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? new(topicId, partition, Base64Url.DecodeFromChars(batches)) { Origin = origin.FirstOrDefault() }
             : throw new FormatException("This is not the ID of an erasure. Give the whole ID, as the erasure has returned it.");
 
-    public override string ToString() => $"{TopicId:N}.{Partition}.{Base64Url.EncodeToString(Batches)}";
+    public override string ToString() =>
+        $"{TopicId:N}.{Partition}.{Base64Url.EncodeToString(Batches)}{(Origin is null ? "" : $".{Origin}")}";
 }
 
 /// <summary>An erasure that is committed. Reads by key no longer return its records, and the cluster removes their bytes whether or not
@@ -38,11 +42,15 @@ public sealed class KeyErasure
     /// characters for each key.</summary>
     public string Id => string.Join('~', _receipts.AsEnumerable());
 
-    /// <summary>The highest erased version of each key, in the order of the keys; 0 for a key that was never written.</summary>
+    /// <summary>The highest erased version of each key, in the order of the keys; 0 for a key that was never written, and −1 if
+    /// the topic has no key index.</summary>
     public IReadOnlyList<long> Versions { get; }
 
-    /// <summary>Describes the copies that the erasure does not reach, such as backups and tables.</summary>
+    /// <summary>Describes the copies that the erasure does not reach, such as backups and sinks.</summary>
     public IReadOnlyList<string> OtherCopies { get; }
+
+    /// <summary>The own names of the deleted topics that it has gone on to.</summary>
+    internal IEnumerable<string> Origins => _receipts.Select(receipt => receipt.Origin).OfType<string>().Distinct();
 
     /// <summary>Has every node remove the bytes now, also from its trash, and asks what is left.</summary>
     /// <returns>A sentence for each place that may still have them, such as a node that is down. Empty when they are gone.</returns>
@@ -63,6 +71,20 @@ public sealed class KeyErasure
             await Task.Delay(PauseStep * Math.Min(round, PauseStepsMax), _admin.Options.Clock, ct).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Adds the erasure of the same keys in the deleted topic that this one was restored from.</summary>
+    internal KeyErasure WithOrigin(KeyErasure origin)
+    {
+        var receipts = origin._receipts.Select(each => each with { Origin = each.Origin ?? TrashNames.OwnNameOf(origin._topic) });
+        var copies = OtherCopies.Union(origin.OtherCopies).Where(copy => !Names(copy, _topic) && !Names(copy, origin._topic));
+        return new(_admin, _topic, [.. _receipts, .. receipts], [.. Versions.Zip(origin.Versions, Math.Max)], [.. copies]);
+    }
+
+    internal KeyErasure WithCopy(string copy) => new(_admin, _topic, _receipts, [.. Versions], [.. OtherCopies, copy]);
+
+    /// <summary>Whether one of <see cref="OtherCopies"/> stands for this topic.</summary>
+    internal static bool Names(string copy, string topic) => copy.StartsWith($"the topic {topic}, ", StringComparison.Ordinal)
+        || copy.Contains($" the keys in {topic} too", StringComparison.Ordinal);
 
     private static bool IsTransient(BrokerException failure) =>
         failure.IsRetriable || failure is BrokerTimeoutException or BrokerUnavailableException;
@@ -92,7 +114,7 @@ public sealed class KeyErasure
 
     private async Task<(string? Pending, List<int> Nodes)> AskAsync(int node, ErasureReceipt receipt, CancellationToken ct)
     {
-        var name = new TopicPartition(_topic, receipt.Partition);
+        var name = new TopicPartition(receipt.Origin ?? _topic, receipt.Partition);
         var request = new DeleteRecordsRequest { CheckErasure = new() { TopicId = receipt.TopicId, Receipts = receipt.Batches } };
         var failure = $"Could not follow the erasure in {name} on node {node}";
         try

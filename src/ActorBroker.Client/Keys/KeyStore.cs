@@ -23,6 +23,8 @@ public sealed class KeyStore
 
     public string Topic { get; }
 
+    internal KeyEraser Eraser => _eraser;
+
     /// <summary>The key's latest record, which may be a tombstone; null if it has none, or that record has been deleted.</summary>
     public async Task<KeyRecord?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken ct = default) =>
         (await GetLatestAsync(key, ct).ConfigureAwait(false)).Records is [var latest] ? latest : null;
@@ -95,11 +97,12 @@ public sealed class KeyStore
 
     /// <summary>Erases a key's records for good, and completes when reads by key no longer return them. Offsets and the key's version
     /// stay. It needs Delete on the topic, and can be repeated after a failure.</summary>
+    /// <remarks>Erasing all versions needs no key index, and also reaches the deleted topic that this one was restored from.</remarks>
     /// <param name="throughVersion">The last version to erase, from 1. By default all are, with the key's delayed records.</param>
     public Task<KeyErasure> EraseAsync(ReadOnlyMemory<byte> key, long throughVersion = long.MaxValue, CancellationToken ct = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(throughVersion);
-        return _eraser.EraseAsync([key], throughVersion, ct);
+        return _eraser.EraseAsync([key], throughVersion, _ => true, ct);
     }
 
     /// <summary>Like <see cref="EraseAsync"/>, for all records of 1 to 100,000 keys. After a failure, some may be erased.</summary>
@@ -108,7 +111,7 @@ public sealed class KeyStore
         ArgumentNullException.ThrowIfNull(keys);
         ArgumentOutOfRangeException.ThrowIfZero(keys.Count);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(keys.Count, KeyNames.ErasedPerCallMax);
-        return _eraser.EraseAsync(keys, long.MaxValue, ct);
+        return _eraser.EraseAsync(keys, long.MaxValue, _ => true, ct);
     }
 
     /// <summary>The erasure of this topic with a <see cref="KeyErasure.Id"/>, to wait for. Its versions and copies are empty.</summary>

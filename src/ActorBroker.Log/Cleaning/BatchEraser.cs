@@ -3,15 +3,17 @@ using ActorBroker.Log.Delayed;
 
 namespace ActorBroker.Log;
 
-/// <summary>Takes the records of erased keys out of one batch.</summary>
+/// <summary>Tells whether a record is erased, by its key or by itself. See <see cref="ErasureBatch.HashOfRecord"/>.</summary>
+internal delegate bool ErasureTest(NullableBytes key, Offset offset, int place);
+
+/// <summary>Takes the erased records out of one batch.</summary>
 /// <remarks>Unlike compaction, it keeps the batch's offsets, producer, transaction and largest timestamp. So it needs to know nothing of
 /// the rest of the log, and neither retries nor retention notice it.</remarks>
 internal static class BatchEraser
 {
-    /// <param name="erases">Gets each record's key and offset.</param>
     /// <returns>Null if the batch has no such record.</returns>
     /// <exception cref="InvalidDataException">A record cannot be decoded.</exception>
-    public static byte[]? Without(BatchView batch, Func<ReadOnlySpan<byte>, Offset, bool> erases)
+    public static byte[]? Without(BatchView batch, ErasureTest erases)
     {
         if (batch.IsControl) return WithoutDelayed(batch, erases);
 
@@ -28,7 +30,7 @@ internal static class BatchEraser
 
         return Finish(writer, batch);
 
-        bool IsErased(in Record record) => !record.Key.IsNull && erases(record.Key.Span, record.Offset);
+        bool IsErased(in Record record) => erases(record.Key, record.Offset, 0);
     }
 
     public static byte[] Emptied(BatchView batch) => Finish(BatchWriter.Like(batch), batch);
@@ -42,15 +44,15 @@ internal static class BatchEraser
     }
 
     /// <summary>Delayed records are overwritten, because releases and the index name the others by their position in the batch.</summary>
-    private static byte[]? WithoutDelayed(BatchView batch, Func<ReadOnlySpan<byte>, Offset, bool> erases)
+    private static byte[]? WithoutDelayed(BatchView batch, ErasureTest erases)
     {
         byte[]? copy = null;
         for (var rest = DelayControlBatch.EntriesOf(batch); !rest.IsEmpty;)
         {
             var entry = new DelayedRecordView(rest);
-            if (!entry.IsErased && entry.At(0).Key is { IsNull: false } key && erases(key.Span, batch.BaseOffset))
+            Check.That(batch.Bytes.Overlaps(rest, out var at));
+            if (!entry.IsErased && erases(entry.At(0).Key, batch.BaseOffset, at))
             {
-                Check.That(batch.Bytes.Overlaps(rest, out var at));
                 DelayedRecordView.Erase((copy ??= batch.Bytes.ToArray()).AsSpan(at));
             }
 

@@ -16,6 +16,9 @@ internal sealed class ErasedKeys
     private readonly Dictionary<UInt128, (long End, int EpochEnd)> _keys = [];
     private readonly HashSet<uint> _fingerprints = [];
 
+    /// <summary>The offsets of the records that are erased by themselves.</summary>
+    private readonly HashSet<long> _records = [];
+
     /// <summary>No record of the log is erased from this offset on.</summary>
     public Offset End { get; private set; } = Offset.Zero;
 
@@ -35,8 +38,12 @@ internal sealed class ErasedKeys
     }
 
     /// <summary>Whether a segment with these key fingerprints may have an erased record. A result of false is certain.</summary>
-    public bool MayBeIn(ReadOnlySpan<long> fingerprints)
+    /// <param name="fingerprints">They say nothing about the records that are erased by their offsets.</param>
+    /// <param name="first">The segment's first offset.</param>
+    /// <param name="end">The offset after its last one.</param>
+    public bool MayBeIn(ReadOnlySpan<long> fingerprints, long first, long end)
     {
+        if (_records.Any(offset => offset >= first && offset < end)) return true;
         foreach (var fingerprint in fingerprints)
         {
             if (_fingerprints.Contains(unchecked((uint)fingerprint))) return true;
@@ -74,7 +81,8 @@ internal sealed class ErasedKeys
 
             // A tail that a failover has dropped can have older records at higher offsets. Their epoch tells that they came first.
             _keys[hash] = (Math.Max(known.End, end), Math.Max(known.EpochEnd, end == batch.BaseOffset.Value ? batch.Epoch.Value : 0));
-            _fingerprints.Add(unchecked((uint)hash));
+            if (erasure.IsRecord(i)) _records.Add(end - 1);
+            else _fingerprints.Add(unchecked((uint)hash));
             End = Offset.Max(End, new Offset(end));
         }
 
@@ -87,7 +95,12 @@ internal sealed class ErasedKeys
         var epoch = Math.Max(batch.Epoch.Value, 0);
         return batch.NextOffset <= start && !BatchCheck.IsDecodable(batch)
             ? BatchEraser.Emptied(batch)
-            : BatchEraser.Without(batch, (key, at) =>
-                _keys.TryGetValue(ErasureBatch.HashOf(key), out var last) && (at.Value < last.End || epoch < last.EpochEnd));
+            : BatchEraser.Without(batch, (key, at, place) => Erases(key, at, place, epoch));
     }
+
+    /// <summary>Whether a mapped erasure covers a record of a batch with this leader epoch.</summary>
+    internal bool Erases(NullableBytes key, Offset at, int place, int epoch) =>
+        (_records.Contains(at.Value) && _keys.ContainsKey(ErasureBatch.HashOfRecord(at.Value, place)))
+        || (!key.IsNull && _keys.TryGetValue(ErasureBatch.HashOf(key.Span), out var last)
+            && (at.Value < last.End || epoch < last.EpochEnd));
 }

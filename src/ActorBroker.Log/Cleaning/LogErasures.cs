@@ -43,9 +43,9 @@ internal sealed class LogErasures
     public bool HasStep => _pass is { } pass && _log.Damage.Ranges.Count == 0
         && pass.End <= Offset.Min(_log.Offsets.HighWatermark, _log.Offsets.Flushed) && SegmentOf(pass)?.IsDirty != true;
 
-    /// <summary>Tells whether a key is erased at an offset, if the owner has an index. Repairs and releases of delayed records ask it, so
+    /// <summary>Tells whether a record is erased, if the owner has an index. Repairs and releases of delayed records ask it, so
     /// that they bring no erased record back.</summary>
-    public Func<ReadOnlySpan<byte>, Offset, bool>? IsErased { get; set; }
+    public ErasureTest? IsErased { get; set; }
 
     private string FilePath => Path.Combine(_log.Folder, FileName);
 

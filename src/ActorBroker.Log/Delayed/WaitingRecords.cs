@@ -132,8 +132,7 @@ internal sealed class WaitingRecords : IDisposable
             var entry = new DelayedRecordView(bytes);
             var record = entry.At(batch.Count);
             if (destination == Destination.Partition && _index.Cancelled.Has(record.Key, next)) continue;
-            if (next.Batch < _log.Erasures.End.Value && !record.Key.IsNull
-                && _log.Erasures.IsErased?.Invoke(record.Key.Span, new Offset(next.Batch)) == true)
+            if (next.Batch < _log.Erasures.End.Value && _log.Erasures.IsErased?.Invoke(record.Key, new Offset(next.Batch), next.At) == true)
             {
                 continue;
             }

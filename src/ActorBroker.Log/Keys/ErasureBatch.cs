@@ -3,7 +3,7 @@ using System.IO.Hashing;
 
 namespace ActorBroker.Log;
 
-/// <summary>A view of a <see cref="VersionBatch"/> that erases keys. See docs/development/erasure.md.</summary>
+/// <summary>A view of a <see cref="VersionBatch"/> that erases keys or single records. See docs/development/erasure.md.</summary>
 internal readonly ref struct ErasureBatch
 {
     private const int HeaderBytes = 18, HashBytes = 12, PairBytes = HashBytes + sizeof(long), KeyBytes = 3 * PairBytes;
@@ -26,15 +26,24 @@ internal readonly ref struct ErasureBatch
         }
     }
 
+    /// <summary>Whether an entry erases one record, which then has the offset before the entry's end.</summary>
+    public bool IsRecord(int index)
+    {
+        var place = BinaryPrimitives.ReadInt64BigEndian(_keys[((index * KeyBytes) + (2 * PairBytes) + HashBytes)..]);
+        return place is >= 0 and <= int.MaxValue && this[index].Hash == HashOfRecord(this[index].End - 1, (int)place);
+    }
+
     /// <summary>The 96 bits of a key's hash that the log stores.</summary>
     public static UInt128 HashOf(ReadOnlySpan<byte> key) => XxHash128.HashToUInt128(key) & new UInt128(ulong.MaxValue, uint.MaxValue);
 
     /// <summary>Stands for one record, whatever its key. The seed keeps it apart from a key that has the offset's bytes.</summary>
-    public static UInt128 HashOfRecord(long offset)
+    /// <param name="offset">For a delayed record, that of the control batch that stores it.</param>
+    /// <param name="place">A delayed record's first byte in that batch; 0 for any other record.</param>
+    public static UInt128 HashOfRecord(long offset, int place = 0)
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(bytes, offset);
-        return XxHash128.HashToUInt128(bytes, RecordSeed) & new UInt128(ulong.MaxValue, uint.MaxValue);
+        return XxHash128.HashToUInt128(bytes, RecordSeed + place) & new UInt128(ulong.MaxValue, uint.MaxValue);
     }
 
     /// <param name="batch">Whole.</param>

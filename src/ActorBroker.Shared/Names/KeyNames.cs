@@ -29,6 +29,9 @@ internal static class KeyNames
     /// down from -1.</summary>
     public const long ErasuresEndTimestamp = -1001;
 
+    /// <summary>The erased version of a key in a topic without an index.</summary>
+    public const long UnknownVersion = -1;
+
     /// <summary>The key of a database source's truncate event. It names no row, and is written to every partition.</summary>
     public static ReadOnlySpan<byte> TruncateKey => "{}"u8;
 

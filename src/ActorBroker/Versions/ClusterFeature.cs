@@ -11,9 +11,12 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>Until then, a node that knows neither may write a table.</summary>
     public static readonly ClusterFeature TableForgetting = new("erasure and retention in tables");
 
+    /// <summary>A node of the previous release would keep a record that is erased by its offset, and take zeros for versions.</summary>
+    public static readonly ClusterFeature UnindexedErasures = new("erasing without a key index or by a field");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

@@ -225,6 +225,21 @@ public sealed class ClusterLinkTests(LinkFixture fixture) : IClassFixture<LinkFi
     }
 
     [Fact]
+    public async Task A_record_that_was_erased_without_an_index_is_no_difference_and_leaves_the_copy_too()
+    {
+        await CreateAsync("forgotten", "a", "b", "c");
+        await fixture.LinkAsync("forgotten");
+        await (await fixture.Source.Keys("forgotten").Eraser.EraseFoundAsync([], [new(0, 1, 0, null)], default)).WaitAsync();
+        var (there, _) = await new ClusterLink(fixture.Source, fixture.Target, Options("forgotten")).ReadClustersAsync(default);
+        var erased = new ErasedRecords(fixture.Source, fixture.Target, there.Topics["forgotten"], new("forgotten", 0));
+
+        Assert.Null(await erased.FirstOtherAsync([1], default));
+        Assert.Equal(0, await erased.FirstOtherAsync([0, 1], default));
+        await fixture.LinkAsync("forgotten");
+        await Eventually.GetAsync(() => ReadAsync(fixture.TargetNode, "forgotten"), records => records is ["0:a", "2:c"]);
+    }
+
+    [Fact]
     public async Task Comparison_accepts_compaction_but_not_a_key_that_only_one_side_has()
     {
         await SeedAsync(fixture.Source, "keys", "seed", Batch(1, "a2"), Batch(3, "c"));

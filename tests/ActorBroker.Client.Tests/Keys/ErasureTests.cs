@@ -130,6 +130,42 @@ public sealed class ErasureTests(KeyNode node) : IClassFixture<KeyNode>
         Assert.Contains("erase the keys again", refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Without_an_index_a_key_is_erased_and_a_later_index_counts_on()
+    {
+        var keys = await node.CreateAsync("unindexed", 1);
+        await node.ProduceAsync("unindexed", 0, Batch(("unindexed-ann", null), ("bob", null)));
+
+        var erasure = await keys.EraseAsync(Bytes("unindexed-ann"));
+        await erasure.WaitAsync();
+        await node.ProduceAsync("unindexed", 0, Batch(("unindexed-cy", null)));
+
+        Assert.Equal([-1L], erasure.Versions);
+        Assert.Empty(FilesWith("unindexed-ann"));
+        await Assert.ThrowsAsync<BrokerException>(() => keys.EraseAsync(Bob, throughVersion: 1));
+        await node.Admin.AlterConfigsAsync("unindexed", Configs("key.index=true"));
+        Assert.Equal(2, (await keys.AppendAsync(Bob, 1, Values("2"))).Version);
+        Assert.Equal(1, (await keys.AppendAsync(Bytes("unindexed-ann"), 0, Values("new"))).Version);
+    }
+
+    [Fact]
+    public async Task A_record_that_is_erased_by_its_offset_is_hidden_at_once_and_its_key_keeps_the_version()
+    {
+        var keys = await node.CreateAsync("single", 1, "key.index=true");
+        await keys.AppendAsync(Ann, 0, Values("single secret", "single kept", "single secret"));
+        await EraseAsync(keys, Bytes("the next pass waits"));
+
+        var erasure = await keys.Eraser.EraseFoundAsync([], [new(0, 0, 0, Ann), new(0, 2, 0, Ann)], default);
+
+        Assert.Null(await keys.GetAsync(Ann));
+        Assert.Equal(["single kept"], await keys.HistoryAsync(Ann).Select(Text).ToListAsync());
+        await erasure.WaitAsync();
+        Assert.Empty(FilesWith("single secret"));
+        await Assert.ThrowsAsync<BrokerException>(() => keys.Eraser.EraseFoundAsync([], [new(0, 99, 0, null)], default));
+        await node.RestartAsync(() => Directory.Delete(node.IndexFolderOf("single"), recursive: true));
+        Assert.Equal(4, (await node.Client.Keys("single").AppendAsync(Ann, 3, Values("4"))).Version);
+    }
+
     private static async Task EraseAsync(KeyStore keys, byte[] key, long throughVersion = long.MaxValue)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1), TimeProvider.System);

@@ -41,7 +41,7 @@ public sealed class LogErasureTests
         keyed.Log = PartitionLog.Open(keyed.Fixture.Disk, LogFixture.Folder, keyed.Fixture.Settings, keyed.Fixture.Clock, new(true));
         var (log, at) = (keyed.Log, new Offset(keyed.Read().First(each => Erased.Contains(each.Key)).Offset));
         Apply(log);
-        log.Erasures.IsErased = hasIndex ? (key, _) => Erased.Contains(Encoding.UTF8.GetString(key)) : null;
+        log.Erasures.IsErased = hasIndex ? (key, _, _) => Erased.Contains(Encoding.UTF8.GetString(key.Span)) : null;
         var (file, position) = log.PlaceOf(at);
         keyed.Fixture.Damage(file, position + BatchView.HeaderBytes - 1);
         log.Damage.Verify(at, at + 1);

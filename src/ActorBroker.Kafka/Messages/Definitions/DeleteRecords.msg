@@ -10,6 +10,11 @@ request DeleteRecordsRequest key=21 versions=0-2 flexible=2+
     ThroughVersion int64 2+
     Keys []ErasedKey 2+
       Key bytes 2+
+    IsAnywhere bool 2+ tag=1000:2+ default=false
+    Records []ErasedRecord 2+ tag=1001:2+
+      Offset int64 2+
+      Place int32 2+
+      Key bytes 2+ null=2+ default=null
   CheckErasure ErasureCheck 2+ tag=1002:2+
     TopicId uuid 2+
     Receipts bytes 2+
@@ -35,3 +40,4 @@ response DeleteRecordsResponse key=21 versions=0-2 flexible=2+
     Versions []int64 2+
     OtherCopies []string 2+
     Nodes []int32 2+
+    DeletedOrigin string 2+ null=2+ tag=1000:2+ default=null

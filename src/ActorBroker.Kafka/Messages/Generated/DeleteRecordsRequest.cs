@@ -238,9 +238,15 @@ internal sealed class DeleteRecordsRequest : IRequest
     {
         private List<ErasedKey>? _keys;
 
+        private List<ErasedRecord>? _records;
+
         public long ThroughVersion { get; set; }
 
         public List<ErasedKey> Keys { get => _keys ??= []; set => _keys = value; }
+
+        public bool IsAnywhere { get; set; }
+
+        public List<ErasedRecord> Records { get => _records ??= []; set => _records = value; }
 
         public static EraseCommand Read(ref WireReader reader, short version)
         {
@@ -273,7 +279,42 @@ internal sealed class DeleteRecordsRequest : IRequest
 
             if (version >= 2)
             {
-                reader.SkipTags();
+                var tags = reader.ReadTagCount();
+                var tag = -1;
+                for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+                {
+                    tag = reader.ReadTag(tag, out var end);
+                    switch (tag)
+                    {
+                        case 1000 when version >= 2:
+                            message.IsAnywhere = reader.ReadBool();
+                            reader.ExpectAt(end);
+                            break;
+                        case 1001 when version >= 2:
+                            {
+                                var count = reader.ReadArrayCount(true, 1);
+                                if (count < 0)
+                                {
+                                    reader.NotNull();
+                                }
+                                else if (count > 0)
+                                {
+                                    var list = new List<ErasedRecord>(Math.Min(count, 1024));
+                                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                                    {
+                                        list.Add(ErasedRecord.Read(ref reader, version));
+                                    }
+
+                                    message.Records = list;
+                                }
+                            }
+                            reader.ExpectAt(end);
+                            break;
+                        default:
+                            reader.SkipTo(end);
+                            break;
+                    }
+                }
             }
 
             return message;
@@ -297,7 +338,38 @@ internal sealed class DeleteRecordsRequest : IRequest
 
             if (version >= 2)
             {
-                writer.WriteUnsignedVarInt(0);
+                var tags = 0u;
+                if (version >= 2 && IsAnywhere)
+                {
+                    tags++;
+                }
+
+                if (version >= 2 && _records?.Count > 0)
+                {
+                    tags++;
+                }
+
+                writer.WriteUnsignedVarInt(tags);
+                if (version >= 2 && IsAnywhere)
+                {
+                    writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        inner.WriteBool(state.Message.IsAnywhere);
+                    });
+                }
+
+                if (version >= 2 && _records?.Count > 0)
+                {
+                    writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        inner.WriteArrayCount(state.Message._records?.Count ?? 0, true);
+                        foreach (var element in CollectionsMarshal.AsSpan(state.Message._records))
+                        {
+                            element.Write(inner, state.Version);
+                        }
+                    });
+                }
+
             }
 
         }
@@ -328,6 +400,72 @@ internal sealed class DeleteRecordsRequest : IRequest
             if (version >= 2)
             {
                 writer.WriteBytes(Key, version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUnsignedVarInt(0);
+            }
+
+        }
+    }
+
+    public sealed class ErasedRecord
+    {
+        public long Offset { get; set; }
+
+        public int Place { get; set; }
+
+        public ReadOnlyMemory<byte>? Key { get; set; }
+
+        public static ErasedRecord Read(ref WireReader reader, short version)
+        {
+            var message = new ErasedRecord();
+            if (version >= 2)
+            {
+                message.Offset = reader.ReadInt64();
+            }
+
+            if (version >= 2)
+            {
+                message.Place = reader.ReadInt32();
+            }
+
+            if (version >= 2)
+            {
+                message.Key = version >= 2 ? reader.ReadNullableBytes(version >= 2) : reader.ReadBytes(version >= 2);
+            }
+
+            if (version >= 2)
+            {
+                reader.SkipTags();
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteInt64(Offset);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteInt32(Place);
+            }
+
+            if (version >= 2)
+            {
+                if (version >= 2)
+                {
+                    writer.WriteNullableBytes(Key, version >= 2);
+                }
+                else
+                {
+                    writer.WriteBytes(Key ?? ReadOnlyMemory<byte>.Empty, version >= 2);
+                }
             }
 
             if (version >= 2)

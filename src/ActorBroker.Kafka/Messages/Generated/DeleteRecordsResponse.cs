@@ -365,6 +365,8 @@ internal sealed class DeleteRecordsResponse : IResponse
 
         public List<int> Nodes { get => _nodes ??= []; set => _nodes = value; }
 
+        public string? DeletedOrigin { get; set; }
+
         public static ErasureData Read(ref WireReader reader, short version)
         {
             var message = new ErasureData();
@@ -448,7 +450,22 @@ internal sealed class DeleteRecordsResponse : IResponse
 
             if (version >= 2)
             {
-                reader.SkipTags();
+                var tags = reader.ReadTagCount();
+                var tag = -1;
+                for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+                {
+                    tag = reader.ReadTag(tag, out var end);
+                    switch (tag)
+                    {
+                        case 1000 when version >= 2:
+                            message.DeletedOrigin = version >= 2 ? reader.ReadNullableString(true) : reader.ReadString(true);
+                            reader.ExpectAt(end);
+                            break;
+                        default:
+                            reader.SkipTo(end);
+                            break;
+                    }
+                }
             }
 
             return message;
@@ -507,7 +524,28 @@ internal sealed class DeleteRecordsResponse : IResponse
 
             if (version >= 2)
             {
-                writer.WriteUnsignedVarInt(0);
+                var tags = 0u;
+                if (version >= 2 && DeletedOrigin is not null)
+                {
+                    tags++;
+                }
+
+                writer.WriteUnsignedVarInt(tags);
+                if (version >= 2 && DeletedOrigin is not null)
+                {
+                    writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        if (state.Version >= 2)
+                        {
+                            inner.WriteNullableString(state.Message.DeletedOrigin, true);
+                        }
+                        else
+                        {
+                            inner.WriteString(state.Message.DeletedOrigin ?? "", true);
+                        }
+                    });
+                }
+
             }
 
         }

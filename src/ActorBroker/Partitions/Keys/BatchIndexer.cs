@@ -78,12 +78,14 @@ internal static class BatchIndexer
         }
         else if (new CarriedVersions(value) is { IsKnownFormat: true } carried)
         {
-            for (var i = 0; i < carried.Count; i++)
+            // A leader without an index has written zeros for the versions, so only the second pair of each three counts.
+            var (first, step) = carried.Range == CarriedRange.OfUnindexedErasure ? (1, 3) : (0, 1);
+            for (var i = first; i < carried.Count; i += step)
             {
                 index.Add(new KeyEntry(carried[i].Key, offset, carried[i].Version, KeyEntryKind.Carried));
             }
 
-            state.ErasuresEnd = carried.Range == CarriedRange.OfErasure ? offset + 1 : state.ErasuresEnd;
+            state.ErasuresEnd = carried.Range.Start == CarriedRange.OfErasure.Start ? offset + 1 : state.ErasuresEnd;
             if (carried.Range is var (start, finalEnd) && finalEnd > 0)
             {
                 state.Carried = new(Math.Max(state.Carried.Start, start), Math.Max(state.Carried.FinalEnd, finalEnd));

@@ -1,15 +1,13 @@
-using System.Runtime.InteropServices;
 using ActorBroker.Log;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.States;
-using ActorBroker.Partitions.Tiering;
 
 namespace ActorBroker.Partitions.Keys;
 
 /// <summary>Appends the batch that erases keys. It hides their records from reads by key, and has every replica remove them.</summary>
 internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedLog keys, EraseKeys command)
 {
-    private readonly List<KeyEntry> _entries = [];
+    private readonly ErasureDraft _draft = new(actor, leader);
     private readonly Dictionary<KeyHash, long> _versions = [];
 
     private PartitionLog Log => leader.Replica.Log;
@@ -20,25 +18,22 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
     {
         var refusal = !keys.IsComplete ? Refusal(keys.WhyIncomplete, isTransient: !keys.HasUndecodable)
             : keys.Index.IsFull ? Refusal("its key index is overloaded")
-            : RemoteErasure.WhyImpossible(leader.Replica.Tier.Active, actor.Topic) is { } why ? Refusal(why, isTransient: false)
-            : command.Keys.Distinct().Select(Add).FirstOrDefault(each => each is not null);
+            : _draft.WhyNot(command) ?? command.Keys.Distinct().Select(Add)
+                .Concat(command.Records.Select(record => record.Key).OfType<KeyHash>().Except(command.Keys).Select(KeepVersion))
+                .FirstOrDefault(each => each is not null);
         if (refusal is not null)
         {
             return refusal;
         }
 
-        var nowMs = RetentionTime.Of(actor.PartitionContext.Storage.Clock).NowMs;
-        var batch = CarriedVersions.Batch(CollectionsMarshal.AsSpan(_entries), CarriedRange.OfErasure, nowMs);
-        BatchView.Stamp(batch, Log.StagedEnd, leader.Epoch);
-        Check.That(leader.TryRelease(batch, null));
+        var batch = _draft.Append(command, CarriedRange.OfErasure);
         return new KeysErased(command.Id, batch, [.. command.Keys.Select(key => _versions[key])]);
     }
 
     private ErasureRefused? Add(KeyHash key)
     {
         var isKnown = keys.Index.TryFindLast(key, EntryFilter.Written, out var last);
-        if (isKnown && keys.Index.State.IsOpen(last)) return Refusal("a key has a record in an open transaction");
-        if (isKnown && VersionStamper.WhyProvisional(keys, last) is { } why) return Refusal(why);
+        if (isKnown && WhyUnsettled(last) is { } unsettled) return unsettled;
 
         var end = Log.StagedEnd.Value;
         if (command.ThroughVersion < long.MaxValue)
@@ -50,11 +45,26 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
 
         var earlier = KeyHistory.Erased(keys.Index, key);
         _versions[key] = Math.Max(earlier.Version, Math.Min(command.ThroughVersion, last.Version));
-        _entries.Add(new(key, 0, last.Version, KeyEntryKind.Carried));
-        _entries.Add(new(key.ErasedEnd(), 0, Math.Max(earlier.End, end), KeyEntryKind.Carried));
-        _entries.Add(new(key.ErasedVersion(), 0, _versions[key], KeyEntryKind.Carried));
+        _draft.Add(key, last.Version, Math.Max(earlier.End, end), _versions[key]);
         return null;
     }
+
+    /// <summary>An erased record may be its key's last, from which a rebuilt index would have taken the version.</summary>
+    private ErasureRefused? KeepVersion(KeyHash key)
+    {
+        if (!keys.Index.TryFindLast(key, EntryFilter.Written, out var last)) return null;
+        if (WhyUnsettled(last) is { } unsettled) return unsettled;
+
+        // An erasure of the key that is not committed yet must not be undone.
+        _draft.Add(key, last.Version, Written(key.ErasedEnd()), Written(key.ErasedVersion()));
+        return null;
+
+        long Written(KeyHash pseudoKey) => keys.Index.TryFindLast(pseudoKey, EntryFilter.Written, out var entry) ? entry.Version : 0;
+    }
+
+    private ErasureRefused? WhyUnsettled(KeyEntry last) => keys.Index.State.IsOpen(last)
+        ? Refusal("a key has a record in an open transaction")
+        : VersionStamper.WhyProvisional(keys, last) is { } why ? Refusal(why) : null;
 
     /// <summary>Why erasing a key's records before an offset could harm its later versions.</summary>
     private ErasureRefused? WhyIndivisible(KeyEntry kept, long version, long end) =>

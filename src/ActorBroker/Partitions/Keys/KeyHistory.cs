@@ -32,4 +32,8 @@ internal static class KeyHistory
     public static (long End, long Version) Erased(IKeyIndex index, KeyHash key) =>
         !index.TryFindLast(key.ErasedEnd(), EntryFilter.Committed, out var end) ? default
         : (end.Version, index.TryFindLast(key.ErasedVersion(), EntryFilter.Committed, out var last) ? last.Version : 0);
+
+    /// <summary>Whether a record is erased by itself, and not with its key.</summary>
+    public static bool IsRecordErased(IKeyIndex index, long offset, int place = 0) =>
+        offset < index.State.ErasuresEnd && index.TryFindLast(KeyHash.OfRecord(offset, place).ErasedEnd(), EntryFilter.Committed, out _);
 }

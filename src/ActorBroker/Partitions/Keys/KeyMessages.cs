@@ -24,11 +24,19 @@ internal sealed record KeysRead(RequestId Id, IReadOnlyList<ListOffsetsResponse.
 /// <summary>Command: erase keys. Answered by <see cref="KeysErased"/>, <see cref="ErasureRefused"/> or
 /// <see cref="FetchRefused"/>.</summary>
 /// <param name="ThroughVersion"><see cref="long.MaxValue"/> also erases the delayed records, which have no version yet.</param>
-internal sealed record EraseKeys(RequestId Id, IReadOnlyList<KeyHash> Keys, long ThroughVersion) : IPartitionMessage;
+internal sealed record EraseKeys(RequestId Id, IReadOnlyList<KeyHash> Keys, long ThroughVersion) : IPartitionMessage
+{
+    /// <summary>Records that are erased without the others of their keys.</summary>
+    public IReadOnlyList<ErasedRecord> Records { get; init; } = [];
+}
+
+/// <param name="Place">See <see cref="ErasureBatch.HashOfRecord"/>.</param>
+/// <param name="Key">The record's key, whose version must outlive it.</param>
+internal readonly record struct ErasedRecord(long Offset, int Place, KeyHash? Key);
 
 /// <summary>Reply: the erasure is committed.</summary>
 /// <param name="Receipt">Its batch, as the log has it.</param>
-/// <param name="Versions">The highest erased version of each key.</param>
+/// <param name="Versions">The highest erased version of each key; −1 without an index.</param>
 internal sealed record KeysErased(RequestId Id, byte[] Receipt, IReadOnlyList<long> Versions) : IPartitionMessage, IReply;
 
 internal sealed record ErasureRefused(RequestId Id, string Reason, bool IsTransient) : IPartitionMessage, IReply;

@@ -159,13 +159,16 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
     private bool IsSuperseded(Lookup lookup) =>
         !Index.TryFindLast(lookup.Hash, EntryFilter.Committed, out var last) || last.Offset != lookup.LastOffset;
 
+    private bool IsErased(KeyEntry record, long erasedEnd) => record.Offset < erasedEnd || KeyHistory.IsRecordErased(Index, record.Offset);
+
     private void PlanLatest(Lookup lookup, KeyEntry last, long erasedEnd)
     {
         // A carried version above its record's own is that of a later record, which is gone.
         var record = last;
-        if (!last.Is(KeyEntryKind.Carried)
-            || (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record) && record.Offset >= erasedEnd
-                && (record.Is(KeyEntryKind.Counted) || record.Version >= last.Version)))
+        var isLatest = !last.Is(KeyEntryKind.Carried)
+            || (Index.TryFindLast(lookup.Hash, EntryFilter.Committed with { OnlyRecords = true }, out record)
+                && (record.Is(KeyEntryKind.Counted) || record.Version >= last.Version));
+        if (isLatest && !IsErased(record, erasedEnd))
         {
             lookup.Wanted.Add((record.Offset, last.Version));
             lookup.IsLatestValue = !record.Is(KeyEntryKind.Tombstone) && record.Offset >= replica.Tier.Start.Value;
@@ -183,7 +186,7 @@ internal sealed class KeyRead(ReadKeys command, KeyedLog keys, Replica replica, 
                 return;
             }
 
-            if (isGone || entry.Offset < erasedEnd)
+            if (isGone || IsErased(entry, erasedEnd))
             {
                 skipped++;
             }

@@ -275,11 +275,12 @@ internal sealed class KeyedLog
     /// <summary>Runs on another partition's thread. The message makes an idle index shrink its cache.</summary>
     private void OnGrantShrank() => _self.Tell(new KeyTick(EndsPause: false), _self);
 
-    private bool IsErased(ReadOnlySpan<byte> key, Offset offset)
+    private bool IsErased(NullableBytes key, Offset offset, int place)
     {
         try
         {
-            return offset.Value < KeyHistory.Erased(Index, KeyHash.Of(key)).End;
+            return (!key.IsNull && offset.Value < KeyHistory.Erased(Index, KeyHash.Of(key.Span)).End)
+                || KeyHistory.IsRecordErased(Index, offset.Value, place);
         }
         catch (RunDamagedException damage)
         {

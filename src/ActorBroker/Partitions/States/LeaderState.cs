@@ -29,6 +29,7 @@ internal sealed class LeaderState : IActiveState
     private readonly UnknownProducers _unknownProducers;
     private TransactionVerifier? _transactionStarts;
     private TracedAppends? _traced;
+    private UnindexedEraser? _eraser;
     private int _stagedBytes;
     private bool _isStopped;
 
@@ -102,7 +103,7 @@ internal sealed class LeaderState : IActiveState
     /// commits, transaction markers and delayed records.</summary>
     private bool IsDiskCritical => PartitionContext.Storage.Space.Pressure == DiskPressure.Critical;
 
-    private int PendingAckCount => _written.Count + _committed.Count + (_transactionStarts?.Count ?? 0);
+    private int PendingAckCount => _written.Count + _committed.Count + (_transactionStarts?.Count ?? 0) + (_eraser?.Count ?? 0);
 
     public bool Handle(object message, IActorRef sender) =>
         RefuseWhileRestoring(message, sender) || RefuseWhileHidden(message, sender)
@@ -231,6 +232,7 @@ internal sealed class LeaderState : IActiveState
 
         _traced?.Fail(error);
         Replica.Keys?.Leader?.RefuseAll(error, FetchError.NotLeader);
+        _eraser?.RefuseAll();
         _written.RefuseAll(error, _self);
         _committed.RefuseAll(error, _self);
     }
@@ -277,6 +279,9 @@ internal sealed class LeaderState : IActiveState
                 return true;
             case EraseKeys erase when Keys is { } keys:
                 keys.OnErase(erase, sender);
+                return true;
+            case EraseKeys erase:
+                (_eraser ??= new(_actor, this)).OnErase(erase, sender);
                 return true;
             case ApplyRetention:
                 OnApplyRetention();
@@ -402,6 +407,7 @@ internal sealed class LeaderState : IActiveState
             _committed.RefuseAll(AppendError.TimedOut, _self, isUnderReplicated: true);
         }
 
+        _eraser?.ReplyToCommitted();
         Deletions.Advance();
         Reads.Advance();
     }

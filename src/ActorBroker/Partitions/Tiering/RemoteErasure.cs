@@ -58,7 +58,9 @@ internal sealed class RemoteErasure(ManifestEditor editor, CompactionObjects obj
             foreach (var (segment, list) in group.Zip(await objects.KeysAsync(group, long.MaxValue)))
             {
                 var isNeeded = list is not { HasAllKeys: true }
-                    || (pass.IsMapped ? pass.Keys.MayBeIn(list.Fingerprints) : ErasedKeys.MayHaveErasure(list.Fingerprints));
+                    || (pass.IsMapped
+                        ? pass.Keys.MayBeIn(list.Fingerprints, segment.Base, segment.End)
+                        : ErasedKeys.MayHaveErasure(list.Fingerprints));
                 pass = (isNeeded ? await TakeAsync(pass, segment, hasList: list is not null) : pass) with { At = segment.End };
                 if (objects.IsStepFull || pass.At >= pass.PhaseEnd) return pass;
             }

@@ -34,7 +34,8 @@ internal static class AuditedChanges
             topic => topic.Partitions,
             (topic, each) => $"{Truncate(topic.Name)}-{each.PartitionIndex}: {(body.Repair > 0 ? "accept the loss of" : "repair")} damage"),
         DeleteRecordsRequest { Erase: { } erase } body => body.Topics.SelectMany(topic => topic.Partitions, (topic, each) =>
-            $"{Truncate(topic.Name)}-{each.PartitionIndex}: erase {MessageFormat.Count(erase.Keys.Count, "key")}"),
+            $"{Truncate(topic.Name)}-{each.PartitionIndex}: erase {MessageFormat.Count(erase.Keys.Count, "key")}"
+            + (erase.Records.Count > 0 ? $" and {MessageFormat.Count(erase.Records.Count, "record")}" : "")),
         DeleteRecordsRequest { CheckErasure: null } body => body.Topics.SelectMany(
             topic => topic.Partitions, (topic, each) => $"{Truncate(topic.Name)}-{each.PartitionIndex}: before offset {each.Offset}"),
         AlterConfigsRequest body => body.Resources.SelectMany(Replaced),

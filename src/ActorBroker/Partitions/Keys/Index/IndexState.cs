@@ -147,4 +147,7 @@ internal readonly record struct CarriedRange(long Start, long FinalEnd)
 {
     /// <summary>Marks a batch that erases keys.</summary>
     public static readonly CarriedRange OfErasure = new(-1, 0);
+
+    /// <summary>Marks one whose leader had no index, and so knew no versions.</summary>
+    public static readonly CarriedRange OfUnindexedErasure = new(-1, -1);
 }

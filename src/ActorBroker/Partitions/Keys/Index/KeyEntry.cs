@@ -22,6 +22,13 @@ internal readonly record struct KeyHash(ulong High, uint Low)
         return new KeyHash((ulong)(hash >> 64), (uint)hash);
     }
 
+    /// <inheritdoc cref="Log.ErasureBatch.HashOfRecord"/>
+    public static KeyHash OfRecord(long offset, int place)
+    {
+        var hash = Log.ErasureBatch.HashOfRecord(offset, place);
+        return new KeyHash((ulong)(hash >> 64), (uint)hash);
+    }
+
     public int CompareTo(KeyHash other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
 
     public override int GetHashCode() => (int)Low;

@@ -7,9 +7,11 @@ using ActorBroker.Partitions;
 using ActorBroker.Partitions.Keys;
 using ActorBroker.Partitions.Keys.Index;
 using ActorBroker.Partitions.Maintenance;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Topics;
 using ActorBroker.Undo;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Sessions.Handlers.Records;
 
@@ -101,9 +103,30 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
     }
 
     private static Refusal? CheckLimits(DeleteRecordsRequest.EraseCommand command) =>
-        command is { Keys.Count: > 0 and <= KeyNames.ErasedPerRequestMax, ThroughVersion: > 0 }
+        command.Keys.Count + command.Records.Count is <= 0 or > KeyNames.ErasedPerRequestMax || command.ThroughVersion <= 0
+            ? new(ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher")
+        : command.Records.Exists(record => record.Offset < 0 || record.Place < 0)
+            ? new(ErrorCode.InvalidRequest, "a record's offset and place cannot be negative")
+        : null;
+
+    /// <summary>A client that has not chosen the partition by the index needs none, unless it names versions.</summary>
+    private static Refusal? CheckAddress(
+        ClusterImage image, DeleteRecordsRequest.EraseCommand command, TopicImage topic, TopicSettings settings, int partition)
+    {
+        var byIndex = CheckIndex(topic.Name, topic, settings) ?? CheckPlacement(command, topic, partition);
+        if (byIndex is null && command.Records.Count == 0) return null;
+        if (byIndex is not null && (!command.IsAnywhere || command.ThroughVersion < long.MaxValue)) return byIndex;
+
+        return image.Supports(ClusterFeature.UnindexedErasures)
             ? null
-            : new(ErrorCode.InvalidRequest, $"a request erases 1 to {KeyNames.ErasedPerRequestMax} keys, through version 1 or higher");
+            : new(ErrorCode.InvalidRequest, ClusterFeature.UnindexedErasures.Refusal);
+    }
+
+    /// <summary>The topic that <c>trash restore --as</c> has copied this one from, if the cluster still has it.</summary>
+    private static TopicImage? OriginOf(ClusterImage image, TopicImage topic) =>
+        LinkPromotion.Of(topic.Id, topic.Configs.GetValueOrDefault(LinkNames.Promotion)) is { } copied && copied.SourceId != topic.Id
+            ? image.Topic(copied.SourceId)
+            : null;
 
     private static Refusal? CheckWritable(string name, TopicSettings settings)
     {
@@ -142,8 +165,8 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
             return;
         }
 
-        var refusal = CheckLimits(command) ?? CheckWritable(name.Topic, route.Settings) ?? CheckIndex(name.Topic, topic, route.Settings)
-            ?? CheckPlacement(command, topic, name.Partition);
+        var refusal = CheckLimits(command) ?? CheckWritable(name.Topic, route.Settings)
+            ?? CheckAddress(image, command, topic, route.Settings, name.Partition);
         if (refusal is var (error, reason))
         {
             Refuse(error, reason);
@@ -151,9 +174,34 @@ internal sealed class ErasureOperation(PendingRequest request) : ScatterGatherOp
         }
 
         (Result.TopicId, Result.OtherCopies) = (topic.Id, [.. OtherCopiesOf(image, topic, route.Settings)]);
+        AddRestores(image, topic, isWhole: command.ThroughVersion == long.MaxValue);
         var hashes = command.Keys.ConvertAll(each => KeyHash.Of(each.Key.Span));
-        SendSubRequest(OfReplica, route.Actor, new EraseKeys(Request.SubRequestId(OfReplica), hashes, command.ThroughVersion));
+        SendSubRequest(OfReplica, route.Actor, new EraseKeys(Request.SubRequestId(OfReplica), hashes, command.ThroughVersion)
+        {
+            Records = command.Records.ConvertAll(
+                each => new ErasedRecord(each.Offset, each.Place, each.Key is { } key ? KeyHash.Of(key.Span) : null)),
+        });
     }
+
+    /// <summary>Names the topics that share records with this one through a restore. The client goes on to a deleted origin.</summary>
+    /// <param name="isWhole">An erasure of some versions is routine, and those of the origin may mean other records.</param>
+    private void AddRestores(ClusterImage image, TopicImage topic, bool isWhole)
+    {
+        if (!isWhole) return;
+        if (OriginOf(image, topic) is { } origin)
+        {
+            if (origin.IsHidden && May(AccessOperation.Delete, origin)) Result.DeletedOrigin = origin.Name;
+            else Result.OtherCopies.Add($"{Called(origin)}, from which {topic.Name} was restored");
+        }
+
+        var copies = image.Topics.Values.Where(each => OriginOf(image, each)?.Id == topic.Id).Take(NamesakesMax);
+        Result.OtherCopies.AddRange(copies.Select(copy => $"{Called(copy)}, which was restored from {topic.Name}"));
+
+        string Called(TopicImage other) => May(AccessOperation.Describe, other) ? $"the topic {other.Name}" : "another user's topic";
+    }
+
+    private bool May(AccessOperation operation, TopicImage topic) =>
+        new RequiredPermission(operation, ResourceKind.Topic, topic.Name).IsSatisfied(Request.Authentication.Permissions);
 
     private void Check(ClusterImage image, TopicPartition name, DeleteRecordsRequest.ErasureCheck check)
     {
