@@ -2,15 +2,16 @@ using ActorBroker.Simulation.Scripts;
 
 namespace ActorBroker.Simulation.Generators;
 
-/// <summary>Keys of indexed topics with random settings and records are erased, while a node is away, crashes, or is repaired.</summary>
+/// <summary>Keys or records of topics with random settings are erased, while a node is away, crashes, or is repaired.</summary>
 internal static class ErasureGenerator
 {
-    private const int Topics = 4;
+    private const int Topics = 5, IndexedAtFirst = 3;
 
     /// <summary>What happens before and after the erasure, on any number of nodes.</summary>
     private static readonly (string Before, string After)[] Situations =
     [
         ("", ""), ("", "kill *; start *"), ("", "stop *; start *"), ("fail-bucket", ""), ("", "alter * key.index=false"),
+        ("", "alter t4 key.index=true"),
         ("", "kill 1; delete 1 partitions/t0-0/erased.checkpoint; delete 1 partitions/t1-0/keys; start 1"),
         ("", "delete-records *"), ("", "mistake t0; mistake t1 kind=retention; undo"),
     ];
@@ -30,7 +31,7 @@ internal static class ErasureGenerator
         {
             var subjects = TopicChoices.Settings.Keys.Except(["flush", "size", "table", "keys"]).Where(_ => random.OneIn(2));
             var settings = subjects.Select(subject => random.OneOf(TopicChoices.Settings[subject]));
-            steps.Add($"topic t{topic} key.index={(topic == 3 ? "false" : "true")} reads=all {string.Join(' ', settings)}");
+            steps.Add($"topic t{topic} key.index={(topic < IndexedAtFirst ? "true" : "false")} reads=all {string.Join(' ', settings)}");
         }
 
         steps.AddRange(["write * shape=many", Write(), "alter t3 key.index=true", "wait 2", Write(), random.OneOf("", "", "check")]);
@@ -40,7 +41,8 @@ internal static class ErasureGenerator
         if (isAwaited) steps.AddRange([random.OneOf("", "check"), Erase()]);
         return Script.Of("erase", seed, steps);
 
-        string Erase() => $"erase * key=k{random.Next(5)} {random.OneOf("", "", "keep=2")} {(isAwaited ? "" : "wait=off")}";
+        string Erase() =>
+            $"erase * key=k{random.Next(5)} {random.OneOf("by=key", "by=key", "by=offset", "keep=2")} {(isAwaited ? "" : "wait=off")}";
 
         string Write() =>
             $"write * via={random.OneOf(TopicChoices.Ways)} shape={random.OneOf(shapes)} codec={random.OneOf(TopicChoices.Codecs)}";

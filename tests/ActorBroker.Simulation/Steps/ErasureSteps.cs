@@ -7,7 +7,7 @@ using ActorBroker.Simulation.Scripts;
 
 namespace ActorBroker.Simulation.Steps;
 
-/// <summary>Erases keys, and searches all disks and the bucket for their values. The model checks that the other records stay.</summary>
+/// <summary>Erases keys or single records, and searches all disks and the bucket for their values. The model checks that the other records stay.</summary>
 internal sealed class ErasureSteps(ScriptContext run)
 {
     /// <summary>After a failover, the bucket is swept again half a minute later.</summary>
@@ -23,8 +23,9 @@ internal sealed class ErasureSteps(ScriptContext run)
 
     private Guid[] TrashedTopics => [.. run.Cluster.Image.Trash.Keys, .. run.Cluster.Image.HiddenTopics.Select(topic => topic.Id)];
 
-    public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [wait=off]", (topic, step) =>
-        run.SkipIf(topic.Cluster != run.Cluster || !topic.MayHave("key.index", "true"), step, "it needs an own topic with a key index")
+    public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [by=key|offset] [wait=off]", (topic, step) =>
+        run.SkipIf(topic.Cluster != run.Cluster, step, "it needs an own topic")
+        || run.SkipIf(step.Text("by") is null && !topic.MayHave("key.index", "true"), step, "it needs a key index")
             ? Task.CompletedTask
             : EraseAsync(topic, step, isAwaited: step.Text("wait") is null));
 
@@ -65,6 +66,8 @@ internal sealed class ErasureSteps(ScriptContext run)
     {
         var (store, key, began) = (new KeyStore(Admin, topic.Name), Encoding.UTF8.GetBytes(step.Text("key") ?? "k1"), run.World.Now);
         var (text, keep) = (new RecordContent(key, null, []).KeyText, (int)step.Number("keep", 0));
+        if (step.Text("by") == "offset" && !topic.WasCompacted) return await EraseRecordsAsync(topic, step, text, isAwaited);
+
         List<KeyRecord> history = [];
         if (keep > 0 && (await run.TryAsync(Readers.Timeout, async () => history = await store.HistoryAsync(key).ToListAsync()) is not null
             || history.Count <= keep))
@@ -86,6 +89,8 @@ internal sealed class ErasureSteps(ScriptContext run)
 
             // A retry may have begun a second erasure, which would wait an hour for its pass.
             _erased.Add(new(topic, run.Cluster.Image.Topic(topic.Name)?.Id, erasure, certain, isAwaited || !isPrompt));
+            if (erasure.Versions is [KeyNames.UnknownVersion]) return null;
+
             var left = await store.HistoryAsync(key, ct: timeout.Token).ToListAsync(timeout.Token);
             if (left.Exists(record => certain.Exists(each => each.Offset == record.Offset)) || left.Exists(
                 record => history.Exists(before => before.Offset == record.Offset && before.Version != record.Version)))
@@ -99,6 +104,32 @@ internal sealed class ErasureSteps(ScriptContext run)
         {
             run.World.AddTrace("fault", $"`{step}` has failed for {topic.Name}", failure.Message);
             topic.KeysInErasure.Add(text);
+            _failed.Add((topic, step));
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Erases every second record of a key by its offset, as a field does.</summary>
+    /// <returns>Why it has failed, or null.</returns>
+    private async Task<string?> EraseRecordsAsync(TopicModel topic, Step step, string key, bool isAwaited)
+    {
+        var chosen = topic.Acknowledged.Where(each => each is { Offset: >= 0, MayRepeat: false, MayBeDelayed: false })
+            .Where(each => each.Content.KeyText == key).OrderByDescending(each => each.Offset).Where((_, at) => at % 2 == 0).ToList();
+        if (chosen is []) return null;
+
+        chosen.ForEach(each => each.MayBeErased = true);
+        var (records, began) = (chosen.Select(each => new FoundRecord(0, each.Offset!.Value, 0, each.Content.Key)), run.World.Now);
+        using var timeout = new CancellationTokenSource(ScriptContext.StepTimeout, Admin.Options.Clock);
+        try
+        {
+            var erasure = await new KeyEraser(Admin, topic.Name).EraseFoundAsync([], records, timeout.Token);
+            var isPrompt = run.World.Now - began < TimeSpan.FromSeconds(1);
+            _erased.Add(new(topic, run.Cluster.Image.Topic(topic.Name)?.Id, erasure, chosen, isAwaited || !isPrompt));
+            return null;
+        }
+        catch (Exception failure) when (failure is BrokerException or OperationCanceledException)
+        {
+            run.World.AddTrace("fault", $"`{step}` has failed for {topic.Name}", failure.Message);
             _failed.Add((topic, step));
             return failure.Message;
         }
