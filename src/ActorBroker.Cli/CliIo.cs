@@ -25,6 +25,9 @@ internal sealed record CliIo(
     /// <summary>Runs <c>query</c> in this process. Null in the main tool, which has no SQL engine.</summary>
     public Func<CommandContext, Task>? QueryEngine { get; init; }
 
+    /// <summary>Lets <c>erase</c> search tables in this process. Null in the main tool, which has no Parquet reader.</summary>
+    public Erasure.TableReader? TableReader { get; init; }
+
     /// <summary>Reads an environment variable that configures an object store.</summary>
     public Func<string, string?> Variable { get; init; } = Environment.GetEnvironmentVariable;
 

@@ -26,7 +26,7 @@ internal sealed class BucketSource(CommandContext context) : ITableSource
             _stores.Add(store);
             return await store.StatAsync(url[(location.Length + 1)..], ct) is null
                 ? throw new CliException($"the table {topic.Name} is in {location}, and was not found from this machine. {Hint}")
-                : new StoredTable(url, location, store.ReadAsync, options.Folder);
+                : new StoredTable(url, location, store.ReadAsync, options.Folder) { Store = store };
         }
         catch (Exception failed)
             when (failed is ObjectStoreException or ArgumentException or BrokerException { Error: SessionError.NotAllowed })

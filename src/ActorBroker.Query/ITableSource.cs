@@ -26,6 +26,9 @@ internal interface ITableSource : IDisposable
 /// <param name="Folder">Set if that is a folder on this machine, so that nothing is downloaded.</param>
 internal sealed record StoredTable(string MetadataUrl, string Location, ReadRange ReadAsync, string? Folder = null)
 {
+    /// <summary>Null if it is read through a catalog.</summary>
+    public Objects.IObjectStore? Store { get; init; }
+
     /// <exception cref="CliException">The table belongs to another topic of this name.</exception>
     public static string LocationOf(string metadataUrl, TopicDescription topic) =>
         metadataUrl.LastIndexOf($"/{TableLocator.FolderOf(topic.Name, topic.Id)}", StringComparison.Ordinal) is > 0 and var end

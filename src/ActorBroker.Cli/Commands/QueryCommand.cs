@@ -31,9 +31,12 @@ internal static class QueryCommand
             Sql, Format, Since, Catalog, Cache,
         }.WithAction(io, io.QueryEngine ?? StartEngineAsync);
 
-    private static async Task StartEngineAsync(CommandContext context)
+    private static Task StartEngineAsync(CommandContext context) =>
+        RunEngineAsync(context, context.Parsed.Tokens.Where(token => token.Type != TokenType.Command).Select(token => token.Value));
+
+    /// <exception cref="CliException">The engine is not installed.</exception>
+    public static async Task RunEngineAsync(CommandContext context, IEnumerable<string> arguments)
     {
-        var arguments = context.Parsed.Tokens.Where(token => token.Type != TokenType.Command).Select(token => token.Value);
         using var engine = Process.Start(FindEngine(), arguments);
         await engine.WaitForExitAsync(context.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ActorBroker.Administration.Lineage;
+using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Output;
@@ -7,84 +7,168 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Erasure;
 
-/// <summary><c>erase TOPIC KEY…</c></summary>
+/// <summary><c>erase TOPICS [KEY…] [--field NAME=VALUE]</c>: searches, previews, erases, and lists the copies that are left.</summary>
 internal sealed class EraseCommand
 {
     public const string Name = "erase";
 
-    private readonly Argument<string> _topic = SharedOptions.Topic();
-    private readonly Argument<string[]> _keys = new("KEY") { Description = "One or more keys, as text.", Arity = ArgumentArity.OneOrMore };
+    private readonly Argument<string> _topics = SharedOptions.Topic("Comma-separated topics or patterns, such as orders,clicks*.");
+    private readonly Argument<string[]> _keys = new("KEY")
+    {
+        Description = "Keys, as `consume --decode` prints them.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<string[]> _fields = new("--field")
+    {
+        Description = "Erase the records with this value, such as userId=7 or user.email=a@b.c. Repeat it to select more.",
+        HelpName = "NAME=VALUE",
+    };
+
     private readonly Option<bool> _hex = OptionFactory.Flag("--hex", "The keys are given in hexadecimal, such as 0000002a.");
     private readonly Option<bool> _wait = OptionFactory.Flag("--wait", "Remove the bytes now, and wait until no node or object has them.");
+    private readonly Option<bool> _dryRun = OptionFactory.Flag("--dry-run", "Show what was found, and erase nothing.");
+    private readonly Option<bool> _yes = OptionFactory.Flag("--yes", "Skip the confirmation, which a field or several topics need.");
+    private readonly Option<string?> _registry = RegistryAccess.UrlOption();
 
     public static Command Create(CliIo io)
     {
         var it = new EraseCommand();
-        return new Command(Name, "Remove all records of keys for good. The topic needs key.index=true.")
+        return new Command(Name, "Remove the records with some keys or field values for good, from topics and their tables.")
         {
-            it._topic, it._keys, it._hex, it._wait,
+            it._topics, it._keys, it._fields, it._hex, it._wait, it._dryRun, it._yes, it._registry, QueryCommand.Catalog,
         }.WithAction(io, it.RunAsync);
     }
 
-    /// <summary>What has read the topic, directly or through other topics, as far as the user may see it.</summary>
-    private static async Task<IEnumerable<string>> DownstreamOfAsync(CommandContext context, string topic)
+    /// <summary>Stands in for the engine, which has the Parquet reader. It fails with the reason why that is missing.</summary>
+    private static TableReader NoTables(CliException missing) => (_, topic, _, _) =>
+        throw new CliException($"the table of {topic.Name} cannot be searched, because {missing.Message}", missing);
+
+    private static async Task ConfirmAsync(CommandContext context)
     {
-        try
+        await context.Io.Error.WriteAsync("There is no undo. Type yes to continue: ", context.Cancellation);
+        await context.Io.Error.FlushAsync(context.Cancellation);
+        using var input = new StreamReader(context.Io.Input, leaveOpen: true);
+
+        // A terminal's read ignores the token.
+        if ((await input.ReadLineAsync(context.Cancellation).AsTask().WaitAsync(context.Cancellation))?.Trim() != "yes")
         {
-            var schemas = RegistryAccess.SchemaPages(context, null);
-            var facts = await new LineageReader(context.Admin, context.ClientAsync, schemas.Invoke, context.Cancellation).ReadAsync();
-            return (LineageBuilder.Build(facts, topic)?.Vertices ?? []).Where(vertex => vertex.Downstream > 0)
-                .Select(vertex => $"the {(vertex.Kind == VertexKind.ShareGroup ? "share group" : $"{vertex.Kind}".ToLowerInvariant())} "
-                    + vertex.Name);
-        }
-        catch (Exception failure) when (failure is BrokerException or CliException)
-        {
-            return [$"its readers, which could not be listed: {failure.Message}"];
+            throw new CliException("nothing was erased (--yes skips the confirmation)");
         }
     }
 
-    private async Task RunAsync(CommandContext context)
+    /// <summary>The nodes rewrite what a shortened retention has moved to the trash only for a caller who waits.</summary>
+    private static async Task<bool> HasRemovedSegmentsAsync(CommandContext context, List<TopicErasure> erasures)
     {
-        var (topic, texts, waits, ct) = (context.Get(_topic), context.Get(_keys), context.Get(_wait), context.Cancellation);
-        if (Array.Find(texts, text => text.StartsWith("--", StringComparison.Ordinal)) is { } option)
+        var ids = erasures.Where(erasure => erasure.HasErased).Select(erasure => erasure.Search.Target.Topic.Id).ToHashSet();
+        return ids.Count > 0 && (await context.Admin.ListTrashAsync("", context.Cancellation)).Items
+            .Any(item => item.Entry.Kind == TrashNames.Retention && ids.Contains(item.Entry.TopicId));
+    }
+
+    private static CliException NothingFound(List<TopicSearch> searches, bool isSent)
+    {
+        var unsearched = string.Join("; ", searches.SelectMany(search => search.Unsearched));
+        var topics = searches is [var only] ? $"topic {only.Target.Name}" : MessageFormat.Count(searches.Count, "topic");
+        return new(
+            unsearched is "" ? $"nothing was found in {topics}: give the key or field as `consume --decode` prints it"
+            : isSent ? $"the erasure is committed, but it is unknown whether {topics} had the keys. Not searched: {unsearched}"
+            : $"nothing was found in {topics}. Not searched: {unsearched}");
+    }
+
+    private ErasureSelection SelectionOf(CommandContext context)
+    {
+        var (keys, fields) = (context.Get(_keys) ?? [], OptionFactory.Pairs("--field", context.Get(_fields)));
+        if (Array.Find(keys, text => text.StartsWith("--", StringComparison.Ordinal)) is { } option)
         {
             throw new UsageException($"'{option}' is not an option of erase. If it is a key, give it with --hex");
         }
 
-        ReadOnlyMemory<byte>[] keys = [.. texts.Select(text => GetCommand.KeyOf(text, context.Get(_hex)))];
-        if (await context.Admin.FindTopicAsync(topic, ct) is null)
+        if (keys is [] && fields is []) throw new UsageException("erase needs a KEY or --field NAME=VALUE");
+
+        // An unset variable of a script would select everyone without an ID.
+        return fields.FirstOrDefault(field => field.Value is "").Key is { } empty
+            ? throw new UsageException($"--field {empty}= has no value")
+            : new(keys, context.Get(_hex), [.. fields.Select(field => new FieldSelector(field.Key, field.Value))]);
+    }
+
+    private async Task RunAsync(CommandContext context)
+    {
+        var selection = SelectionOf(context);
+        var patterns = context.Get(_topics).Split(',', StringSplitOptions.TrimEntries);
+        if (await SearchAsync(context, patterns, selection) is not { } searches) return;
+
+        var (report, hasFound) = (new ErasureReport(context, selection), searches.Exists(search => search.HasFound));
+        var isPlain = patterns is [var topic] && !ErasureTarget.IsPattern(topic) && selection.Fields is [];
+        if (!hasFound && (context.Get(_dryRun) || (!isPlain && (selection.Keys is [] || searches.TrueForAll(it => it.Unsearched is [])))))
         {
-            throw new CliException($"topic '{topic}' does not exist, so nothing is erased: see `actorbroker topics list` and `trash list`");
+            throw NothingFound(searches, isSent: false);
         }
 
-        var erasure = await context.Admin.Keys(topic).EraseManyAsync(keys, ct);
-        foreach (var (text, _) in texts.Zip(erasure.Versions).Where(each => each.Second == 0))
-        {
-            await context.Io.WarnAsync($"key '{TextTable.Printable(text)}' was never written: check its spelling");
-        }
+        if (context.Get(_dryRun)) report.PrintDryRun(searches);
+        else if (hasFound) await report.PrintPreviewAsync(searches);
+        if (hasFound || !isPlain) await report.WarnAsync(searches);
+        if (context.Get(_dryRun)) return;
 
-        if (waits) await erasure.WaitAsync(new Waiting(context.Io), ct);
-        string[] copies = [.. erasure.OtherCopies.Union(await DownstreamOfAsync(context, topic))];
-        var state = waits ? "the bytes have left its replicas, objects, caches and trash entries"
-            : "reads by key no longer return them, and the removal of the bytes begins within an hour (now with --wait)";
-        context.Report(
-            $"erased the records of {MessageFormat.Count(erasure.Versions.Count(version => version > 0), "key")} in topic {topic}: {state}",
-            new()
+        if (!isPlain && !context.Get(_yes)) await ConfirmAsync(context);
+        await EraseAsync(context, searches, report);
+    }
+
+    /// <returns>Null if the engine has run the command instead, because a table has to be searched.</returns>
+    private async Task<List<TopicSearch>?> SearchAsync(CommandContext context, string[] patterns, ErasureSelection selection)
+    {
+        var (decoder, lookup) = (new RecordDecoder(context, context.Get(_registry)), new KeyLookup(context, context.Get(_registry)));
+        var targets = await ErasureTarget.SelectAsync(context.Admin, patterns, context.Cancellation);
+        var searches = targets.ConvertAll(target => new TopicSearch(context, target, selection, decoder));
+        foreach (var search in searches) await search.AskIndexAsync(lookup);
+
+        var tables = context.Io.TableReader;
+        if (tables is null && searches.Exists(search => search is { IsDone: false, Target.MayHaveTable: true }))
+        {
+            try
             {
-                ["topic"] = topic,
-                ["versions"] = erasure.Versions.ToJson(version => version),
-                ["complete"] = waits,
-                ["otherCopies"] = copies.ToJson(copy => copy),
-            });
-        if (context.IsJson) return;
+                // The engine expects the command first, but a shared option may precede it.
+                var words = context.Parsed.Tokens.Where(token => !ReferenceEquals(token, context.Parsed.CommandResult.IdentifierToken));
+                await QueryCommand.RunEngineAsync(context, [Name, .. words.Select(token => token.Value)]);
+                return null;
+            }
+            catch (CliException missing)
+            {
+                tables = NoTables(missing);
+            }
+        }
 
-        context.Output.WriteLine("The erasure does not reach:");
-        foreach (var copy in copies) context.Output.WriteLine($"  - {TextTable.Printable(copy)}");
+        foreach (var search in searches) await search.SearchAsync(tables!);
+        return searches;
+    }
+
+    private async Task EraseAsync(CommandContext context, List<TopicSearch> searches, ErasureReport report)
+    {
+        var erasures = searches.ConvertAll(search => new TopicErasure(context.Admin, search));
+        foreach (var erasure in erasures)
+        {
+            await erasure.RunAsync(origin => !searches.Exists(search => search.Target.Name == origin), context.Cancellation);
+        }
+
+        var committed = erasures.SelectMany(erasure => erasure.Committed).ToList();
+        var (waiting, waits) = (new Waiting(context.Io), context.Get(_wait) || await HasRemovedSegmentsAsync(context, erasures));
+        if (waits) await Task.WhenAll(committed.Select(each => each.WaitAsync(waiting, context.Cancellation)));
+
+        var hasErased = erasures.Exists(erasure => erasure.HasErased);
+        if (hasErased) report.PrintResult(erasures, await UnreachedCopies.ReadAsync(context, erasures), waits);
+        await context.Output.FlushAsync(context.Cancellation);
+        if (erasures.Select(erasure => erasure.Failure).OfType<string>().ToList() is [_, ..] failures)
+        {
+            throw new CliException(string.Join("; ", failures));
+        }
+
+        if (!hasErased) throw NothingFound(searches, isSent: true);
     }
 
     /// <summary>Unlike <see cref="Progress"/>, it also writes to a script's log, because some waits need an operator.</summary>
     private sealed class Waiting(CliIo io) : IProgress<string>
     {
-        public void Report(string value) => io.Error.WriteLine($"waiting: {TextTable.Printable(value)}");
+        private readonly TextWriter _error = TextWriter.Synchronized(io.Error);
+
+        public void Report(string value) => _error.WriteLine($"waiting: {TextTable.Printable(value)}");
     }
 }

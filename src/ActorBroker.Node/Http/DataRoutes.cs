@@ -12,14 +12,15 @@ internal sealed class DataRoutes(BrokerNode node, InternalClient client, Request
     public static readonly string[] RegistryRoots = ["subjects", "schemas", "config", "compatibility", "mode", "associations"];
 
     private readonly Lazy<TopicsRoute> _topics = new(() => new TopicsRoute(node.Services, client.Client));
-    private readonly Lazy<KeyRoutes> _keys = new(() => new KeyRoutes(node, client));
     private readonly Lazy<RegistryEndpoints> _registry = new(() => new RegistryEndpoints(client));
 
     public SchemaRegistry Registry => _registry.Value.Registry;
 
-    public KeyRoutes Keys => _keys.Value;
+    public KeyRoutes Keys => field ??= new(node, client, StoredKeys);
 
-    public ErasureRoutes Erasures => new(node, client);
+    public ErasureRoutes Erasures => new(node, client, StoredKeys);
+
+    private StoredKeys StoredKeys => new(node, () => Registry);
 
     public static Task RefuseOtherTopicRouteAsync(HttpContext context, HttpCaller caller, CancellationToken ct) =>
         throw HttpRefusal.NotFound(

@@ -10,7 +10,7 @@ namespace ActorBroker.Node;
 
 /// <summary><c>/topics/orders/keys/17</c>: a key of an indexed topic as an HTTP resource, whose entity tag is its version.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
+internal sealed class KeyRoutes(BrokerNode node, InternalClient client, StoredKeys stored)
 {
     private const int HistoryDefault = 100, HistoryMax = 1000;
 
@@ -33,7 +33,7 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
             throw HttpRefusal.BadRequest("A key's latest value takes only hex. For earlier ones, use /history?from=VERSION.");
         }
 
-        var (version, records, _) = await keys.GetLatestAsync(key, ct);
+        var (version, records, _) = await stored.ReadAsync(context, keys, key, bytes => keys.GetLatestAsync(bytes, ct), ct);
         (response.Headers.ETag, response.Headers.CacheControl) = (TagOf(version), "private, no-cache");
         if (records is not [{ Value: { } value }])
         {
@@ -56,9 +56,9 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
     {
         var (keys, query) = (Readable(context, caller), context.Request.Query);
         PostedRecords.RefuseOthers(query, "from", "limit", KeyPath.Hex);
-        var page = await keys.ReadAsync(
-            KeyPath.KeyOf(context, fromEnd: 2), NumberOf(query, "from", long.MaxValue) ?? 1,
-            (int)(NumberOf(query, "limit", HistoryMax) ?? HistoryDefault), ct);
+        var (from, limit) = (NumberOf(query, "from", long.MaxValue) ?? 1, (int)(NumberOf(query, "limit", HistoryMax) ?? HistoryDefault));
+        var page = await stored.ReadAsync(
+            context, keys, KeyPath.KeyOf(context, fromEnd: 2), bytes => keys.ReadAsync(bytes, from, limit, ct), ct);
         var records = page.Records.Select(record => new
         {
             record.Version,
@@ -145,11 +145,11 @@ internal sealed class KeyRoutes(BrokerNode node, InternalClient client)
         try
         {
             KeyHeader[] headers = [.. record.Headers!.Select(header => new KeyHeader(header.Key, MemoryOf(header.Value)))];
-            var stored = await keys.AppendAsync(key, expected, [new KeyValue(MemoryOf(record.Value), headers)], ct);
+            var result = await keys.AppendAsync(key, expected, [new KeyValue(MemoryOf(record.Value), headers)], ct);
             caller.CountProduced(record.Topic, 1, bytes);
-            long? version = expected == KeyStore.AnyVersion ? null : stored.Version;
+            long? version = expected == KeyStore.AnyVersion ? null : result.Version;
             if (version is { } known) response.Headers.ETag = TagOf(known);
-            await response.WriteAsJsonAsync(new { stored.Partition, stored.Offset, version }, HttpApi.Json, context.RequestAborted);
+            await response.WriteAsJsonAsync(new { result.Partition, result.Offset, version }, HttpApi.Json, context.RequestAborted);
         }
         catch (VersionConflictException conflict)
         {

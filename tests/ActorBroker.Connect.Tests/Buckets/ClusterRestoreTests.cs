@@ -114,6 +114,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     {
         var node = await _harness.StartAsync();
         await _harness.RunAsync(node, $"topics create accounts --partitions 1 --config key.index=true {ObjectStoreHarness.Tiered}");
+        await _harness.RunAsync(node, "produce accounts --key-separator :", "alice:1\n");
 
         var erased = await _harness.RunAsync(node, "erase accounts alice --wait");
 

@@ -44,7 +44,11 @@ public sealed class GuideTests(ShopApplication shop)
         var identity = $$"""{"userId":"alice","previousId":"{{visitor}}"}""";
         await terminal.RunAsync($"curl -sf '{node["ingest"]}/v1/alias?writeKey=shop-web' -d '{identity}'");
         var erasure = Manual.Block(Tracking, "Remove a person's data", "sh").Replace("VISITOR_ID", visitor, StringComparison.Ordinal);
-        Assert.Contains($"id\n{visitor}", await terminal.RunAsync(erasure), StringComparison.Ordinal);
+        await terminal.RunAsync($"curl -s '{node["ingest"]}/v1/track?writeKey=shop-web' -d '{identity}'");
+        await terminal.ExpectOutputAsync("actorbroker consume clicks-rejected | grep -c alice || true", "1");
+        Assert.Contains($"id\n{visitor}", await terminal.RunAsync($"echo yes | {{\n{erasure}\n}}"), StringComparison.Ordinal);
+        await terminal.ExpectOutputAsync("actorbroker consume clicks-rejected | grep -c alice || true", "0");
+        await terminal.ExpectOutputAsync("actorbroker query 'select count(*) as n from clicks'", "n\n4");
         await terminal.ExpectOutputAsync($"actorbroker consume clicks | grep -c -e alice -e {visitor} || true", "0");
         await terminal.ExpectOutputAsync("actorbroker consume clicks | wc -l", "4");
         await terminal.ExpectOutputAsync("actorbroker doctor | grep -ci replay || true", "0");

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
+using ActorBroker.Connect;
 using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Commands.Records;
@@ -11,7 +12,7 @@ namespace ActorBroker.Cli.Commands.Records;
 internal sealed class GetCommand
 {
     private readonly Argument<string> _topic = SharedOptions.Topic();
-    private readonly Argument<string> _key = new("KEY") { Description = "The key, as text." };
+    private readonly Argument<string> _key = new("KEY") { Description = "The key, as `consume --decode` prints it." };
     private readonly Option<bool> _history = OptionFactory.Flag("--history", "Print all its records, oldest first, each with its version.");
     private readonly Option<long?> _from = OptionFactory.Number(
         "--from-version", "Print the history from this version on. The first record has version 1.", "N", 1, long.MaxValue);
@@ -33,6 +34,7 @@ internal sealed class GetCommand
         var (topic, key, ct) = (context.Get(_topic), KeyOf(context.Get(_key), context.Get(_hex)), context.Cancellation);
         await context.Admin.VisibleTopicAsync(topic, ct);
         var keys = context.Admin.Keys(topic);
+        var stored = context.Get(_hex) || await keys.GetVersionAsync(key, ct) > 0 ? key : await EncodedAsync(context, keys, key) ?? key;
         var decoder = context.Get(_decode) || context.Get(_registry) is not null
             ? new RecordDecoder(context, context.Get(_registry))
             : null;
@@ -40,16 +42,16 @@ internal sealed class GetCommand
         var (isHistory, count) = (context.Get(_history) || context.Get(_from) is not null, 0L);
         if (isHistory)
         {
-            await foreach (var record in keys.HistoryAsync(key, context.Get(_from) ?? 1, ct)) await PrintAsync(record);
+            await foreach (var record in keys.HistoryAsync(stored, context.Get(_from) ?? 1, ct)) await PrintAsync(record);
         }
-        else if (await keys.GetAsync(key, ct) is { Value: not null } latest)
+        else if (await keys.GetAsync(stored, ct) is { Value: not null } latest)
         {
             await PrintAsync(latest);
         }
 
         if (count == 0)
         {
-            var page = await keys.GetLatestAsync(key, ct);
+            var page = await keys.GetLatestAsync(stored, ct);
             var (version, subject) = (page.Version, $"key '{context.Get(_key)}' of topic {topic}");
             throw new CliException(
                 version == 0 ? $"{subject} has no records"
@@ -67,6 +69,12 @@ internal sealed class GetCommand
             if (decoder is not null) await decoder.ReportAsync();
             if (context.Output.ShouldFlush) await context.Output.FlushAsync(ct);
         }
+    }
+
+    private async Task<byte[]?> EncodedAsync(CommandContext context, KeyStore keys, byte[] text)
+    {
+        var encodings = await new KeyLookup(context, context.Get(_registry)).EncodingsAsync(keys.Topic, text);
+        return await KeyEncodings.LastWrittenAsync(keys, encodings, context.Cancellation);
     }
 
     private static void PrintLine(ByteOutput output, long? version, NullableBytes value)

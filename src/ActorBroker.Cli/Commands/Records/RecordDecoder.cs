@@ -32,6 +32,19 @@ internal sealed class RecordDecoder(CommandContext context, string? url)
         return record with { Value = Decode(value.Span, SchemaTag.Of(value.Span, headers, isKey: false)).Span.ToArray() };
     }
 
+    /// <returns>Null if the key or value is printed as it is.</returns>
+    public async ValueTask<byte[]?> TryDecodeAsync(byte[]? bytes, IReadOnlyList<RecordHeader> headers, bool isKey)
+    {
+        if (bytes is null) return null;
+        if (WindowKeys.IsPlausible(bytes)) return WindowKeys.ToJson(bytes);
+        var name = SchemaName.Of(SchemaTag.Of(bytes, headers, isKey));
+        if (name == default) return null;
+
+        if (!_schemas.ContainsKey(name)) await FetchSchemasAsync([name]);
+        var json = Decode(bytes, SchemaTag.Of(bytes, headers, isKey)).Span;
+        return json == bytes ? null : json.ToArray();
+    }
+
     private async Task FetchSchemasAsync(HashSet<SchemaName> names)
     {
         if (_schemas.Count > SchemasMax) _schemas.Clear();
