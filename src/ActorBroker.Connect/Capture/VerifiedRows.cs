@@ -15,9 +15,6 @@ namespace ActorBroker.Connect.Capture;
 internal sealed class VerifiedRows(
     ChangeCapture capture, VerifyContext context, Transforms transforms, SourceTable table, RowComparison comparison)
 {
-    /// <summary>The number of decimal places that an Iceberg table keeps of a decimal without a fixed scale, unless the Iceberg column
-    /// declares a scale.</summary>
-    private const int TableScale = 18;
     private readonly RecordCodecs _codecs = new(context.Client);
     private readonly OriginalValues _originals = new(capture, table);
     private IReadOnlyDictionary<string, DataType>? _types;
@@ -172,7 +169,6 @@ internal sealed class VerifiedRows(
 
         // The setting table.columns can give text a type.
         if (type?.Kind == DataKind.String && stored is { Kind: not (DataKind.Array or DataKind.Row) }) type = stored;
-        var scale = stored?.Kind == DataKind.Decimal ? stored.Scale : TableScale;
 
         // table.columns can also choose a type that cannot tell a JSON null from a SQL NULL, or store a nested value as JSON text.
         var jsonNulls = JsonNulls.Below(row.Nulls, field.Name);
@@ -186,7 +182,7 @@ internal sealed class VerifiedRows(
             if (json.ValueKind == JsonValueKind.String) return CanonicalText.OfJson(json);
         }
 
-        return CanonicalText.Of(value, type, StoredTypes is null ? null : scale, keepsJsonNulls ? jsonNulls : []);
+        return CanonicalText.Of(value, type, keepsJsonNulls ? jsonNulls : []);
     }
 
     /// <summary>A row or a change event, with its <see cref="JsonNulls"/>.</summary>

@@ -46,11 +46,9 @@ internal static class CanonicalText
 
     /// <param name="type">The type that the source declares. The copy (the topic or table that is compared with the source) may hold the
     /// value as text.</param>
-    /// <param name="scale">The digits to which an Iceberg table rounds a decimal that has no fixed scale. Null for a topic, which also
-    /// keeps infinite dates apart from finite ones.</param>
     /// <param name="jsonNulls">The value's <see cref="JsonNulls"/>. A copy may hold them as text instead.</param>
     /// <returns>Null for SQL's NULL.</returns>
-    public static string? Of(JsonElement value, DataType? type, int? scale, string[] jsonNulls)
+    public static string? Of(JsonElement value, DataType? type, string[] jsonNulls)
     {
         if (value.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined) return jsonNulls.Contains("") ? JsonNulls.Text : null;
         if (type is null or { Kind: DataKind.Json or DataKind.Array or DataKind.Row }) value = Unwrap(value);
@@ -58,12 +56,12 @@ internal static class CanonicalText
         {
             (DataKind.Array or DataKind.Row, JsonValueKind.Null) => null,
             (DataKind.Array, JsonValueKind.Array) => Join('[', value.EnumerateArray()
-                .Select((item, at) => Quoted(Of(item, type!.Item, scale, JsonNulls.Below(jsonNulls, at)))), ']'),
+                .Select((item, at) => Quoted(Of(item, type!.Item, JsonNulls.Below(jsonNulls, at)))), ']'),
             (DataKind.Row, JsonValueKind.Object) => Join('(', type!.Fields.Select(field => Quoted(
-                value.TryGetProperty(field.Name, out var member) ? Of(member, field.Type, scale, JsonNulls.Below(jsonNulls, field.Name))
+                value.TryGetProperty(field.Name, out var member) ? Of(member, field.Type, JsonNulls.Below(jsonNulls, field.Name))
                 : null)), ')'),
             (null or DataKind.Json or DataKind.Array or DataKind.Row, _) => OfJson(value),
-            _ => OfScalar(TextOf(value), type!, scale),
+            _ => OfScalar(TextOf(value), type!),
         };
     }
 
@@ -83,28 +81,25 @@ internal static class CanonicalText
         }
     }
 
-    /// <summary>Rounds half away from zero, as the writer of Iceberg tables does.</summary>
+    /// <summary>Rounds half away from zero, as MySQL does.</summary>
     private static DecimalValue Rounded(DecimalValue number, int scale)
     {
         var (unscaled, unit) = (number.Unscaled(number.Scale), System.Numerics.BigInteger.Pow(10, number.Scale - scale));
         return DecimalValue.Of((unscaled + (unscaled.Sign * unit / 2)) / unit, scale);
     }
 
-    private static string OfScalar(string text, DataType type, int? scale)
+    private static string OfScalar(string text, DataType type)
     {
         try
         {
             return type.Kind switch
             {
                 DataKind.String => text,
-                DataKind.Int16 or DataKind.Int32 or DataKind.Int64 => OfNumber(text),
-                DataKind.Decimal => OfNumber(text, type.Precision == 0 ? scale : null),
+                DataKind.Int16 or DataKind.Int32 or DataKind.Int64 or DataKind.Decimal => OfNumber(text),
                 DataKind.Float32 => (float.Parse(text, CultureInfo.InvariantCulture) + 0f).ToString(CultureInfo.InvariantCulture),
                 DataKind.Float64 => (double.Parse(text, CultureInfo.InvariantCulture) + 0d).ToString(CultureInfo.InvariantCulture),
                 DataKind.Bytes when text is ['\\', 'x', .. var digits] => Convert.ToBase64String(Convert.FromHexString(digits)),
-                _ when scale is null && text is "infinity" or "-infinity" => text,
-                DataKind.Date when text is "infinity" or "-infinity" =>
-                    RowJson.ToText(type, text[0] == '-' ? DateOnly.MinValue : DateOnly.MaxValue)!,
+                _ when text is "infinity" or "-infinity" => text,
                 DataKind.Timestamp or DataKind.TimestampTz when text.EndsWith(" BC", StringComparison.Ordinal) => text,
                 _ => RowJson.ToText(type, RowJson.Parse(type, text))!,
             };
