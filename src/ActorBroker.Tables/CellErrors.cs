@@ -14,6 +14,9 @@ internal sealed record CellError(
     [property: JsonPropertyName("value")] string? Value,
     [property: JsonPropertyName("reason")] string Reason)
 {
+    /// <summary>The field of an error about a record that cannot be read at all. Its value is in the column of this name.</summary>
+    public const string WholeValue = "_value";
+
     public bool IsOf(string field) => Field == field || Field?.StartsWith($"{field}.", StringComparison.Ordinal) == true;
 }
 
@@ -63,16 +66,17 @@ internal sealed class CellErrors
         var (column, last) = ((ColumnVector?)null, -1);
         foreach (var row in _byRow.Count == 0 ? [] : rows.Where(row => _byRow.GetValueOrDefault(row) is [_, ..]))
         {
-            column ??= buffer.WriterColumn(Source, Name);
+            column ??= buffer.WriterColumn(Source, Name, TypeWidening.Text);
             column.SetBytes(last = row, JsonSerializer.SerializeToUtf8Bytes(_byRow[row], JsonText.Options));
         }
 
         if (column is null) return null;
         var (field, value, reason) = _byRow[last][^1];
+        var remedy = value is not null ? $"Correct the value, or give the column another type in {TableNames.Columns}"
+            : field == CellError.WholeValue ? $"The column {field} has the record's bytes"
+            : "Take a snapshot at the source";
         return $"cells could not be stored, and are null in the rows where {column.Name} is not null. The last is {field} at partition "
-            + $"{buffer.Partition[last]}, offset {buffer.Offset[last]}: {reason}. " + (value is null
-                ? "Take a snapshot at the source"
-                : $"Correct the value, or give the column another type in {TableNames.Columns}");
+            + $"{buffer.Partition[last]}, offset {buffer.Offset[last]}: {reason}. {remedy}";
     }
 
     private static CellError[] Parse(ReadOnlySpan<byte> json)

@@ -31,6 +31,16 @@ internal sealed class CellWriter(RowBuffer buffer, TableState state, ColumnEvolu
         .Select(child => child == column ? child.Source : PathOf(child, column) is { } rest ? $"{child.Source}.{rest}" : null)
         .FirstOrDefault(path => path is not null);
 
+    /// <returns>Null unless the value is a finite number or an infinite date that the column would change.</returns>
+    private static DataType? WiderTypeFor(ColumnVector column, DataType type, object value) => (column.Kind, value) switch
+    {
+        (DataKind.Decimal, DecimalValue { IsFinite: true } number) when !ScalarCells.Fits(number, column.Type) =>
+            ColumnTypes.For(type, 1) is { Kind: DataKind.Decimal } own && ScalarCells.Fits(number, own) ? own : TypeWidening.Text,
+        (DataKind.Float64, DecimalValue { IsFinite: true } number) when TypeWidening.ExactDouble(number.Text) is null => TypeWidening.Text,
+        (DataKind.Float64, long number) when !JsonTokens.IsSafe(number) => TypeWidening.Text,
+        _ => InfiniteTimes.Is(column.Type, value) ? TypeWidening.Text : null,
+    };
+
     private void Put(FieldBinding binding, int row, int slot, object? value)
     {
         if (value is null) return;
@@ -61,14 +71,8 @@ internal sealed class CellWriter(RowBuffer buffer, TableState state, ColumnEvolu
     {
         try
         {
-            var stored = value;
-            if (column.Kind == DataKind.Decimal && value is DecimalValue { IsFinite: true } number
-                && !ScalarCells.Fits(number, column.Type))
-            {
-                (column, stored) = Fit(column, type, number);
-            }
-
-            ScalarCells.Put(column, slot, type, stored);
+            if (WiderTypeFor(column, type, value) is { } wider && CanWiden(column)) column = evolution.Widen(column, wider);
+            ScalarCells.Put(column, slot, type, value);
         }
         catch (FormatException cause)
         {
@@ -76,14 +80,7 @@ internal sealed class CellWriter(RowBuffer buffer, TableState state, ColumnEvolu
         }
     }
 
-    /// <summary>Fits a number into its column. A number without a declared scale, such as a quotient, is rounded. Otherwise the column is
-    /// widened if possible, to text if no Iceberg decimal can hold the number.</summary>
-    private (ColumnVector, DecimalValue) Fit(ColumnVector column, DataType type, DecimalValue number)
-    {
-        var rounded = type.Precision == 0 ? ScalarCells.Rounded(number, column.Type.Scale) : number;
-        if (ScalarCells.Fits(rounded, column.Type) && ScalarCells.IsZero(rounded) == ScalarCells.IsZero(number)) return (column, rounded);
-        if (!buffer.Root.Children.Contains(column) || evolution.IsDeclared(column) || state.IsRetired(column.Id)) return (column, number);
-        var own = ColumnTypes.For(type, 1);
-        return (evolution.Widen(column, own.Kind == DataKind.Decimal && ScalarCells.Fits(number, own) ? own : TypeWidening.Text), number);
-    }
+    /// <summary>Only the values of top-level columns can be converted.</summary>
+    private bool CanWiden(ColumnVector column) =>
+        buffer.Root.Children.Contains(column) && !evolution.IsDeclared(column) && !state.IsRetired(column.Id);
 }

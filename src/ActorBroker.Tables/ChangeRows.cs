@@ -72,8 +72,14 @@ internal sealed class ChangeRows(RowBuffer buffer, TableState state, ColumnEvolu
     {
         try
         {
-            var value = _bound.Definition!.Parse(field.Listed!, text);
-            cells.Put(field.Binding!, row, JsonNulls.Restore(field.Listed!.Type!, value, JsonNulls.Below(_jsonNulls, field.Name)));
+            var type = field.Listed!.Type!;
+            var value = InfiniteTimes.Is(type, text) ? text : _bound.Definition!.Parse(field.Listed, text);
+            if (value is object?[] && text.Contains("infinity", StringComparison.Ordinal))
+            {
+                InfiniteTimes.Restore(type, value, RowJson.ElementOf(text));
+            }
+
+            cells.Put(field.Binding!, row, JsonNulls.Restore(type, value, JsonNulls.Below(_jsonNulls, field.Name)));
         }
         catch (Exception cause) when (cause is FormatException or OverflowException or ArgumentException)
         {

@@ -1,5 +1,4 @@
 using ActorBroker.Connect.Columnar;
-using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 
@@ -28,10 +27,7 @@ internal static class ColumnConversion
     {
         try
         {
-            var text = RowJson.ToText(from.Type, ScalarCells.ValueAt(from, row))!;
-
-            // These zeros come from the column's scale, not from the number.
-            ScalarCells.Parse(to, row, from.Type == ColumnTypes.AnyDecimal ? text.TrimEnd('0').TrimEnd('.') : text);
+            ScalarCells.Parse(to, row, ScalarCells.TextAt(from, row));
             return true;
         }
         catch (FormatException)

@@ -11,6 +11,15 @@ internal sealed class ColumnMigration(TableFolder folder, FileSet files)
     public static string SplitAlarm(string field, string column) =>
         $"field {field} has changed its type, and some rows have its value in the column {column} instead";
 
+    /// <summary>Widens further each column that has become a double in the batch, if a double would change a stored value.</summary>
+    public async Task ProtectLargeIntegersAsync(TableBatch batch, CancellationToken ct)
+    {
+        foreach (var column in batch.Guessed.BecameDoubles)
+        {
+            if (await _usage.HasLargeIntegersAsync(column.ToColumn(), batch.Rows.LastId, ct)) batch.Guessed.WidenToText(column.Source);
+        }
+    }
+
     /// <summary>Returns the next group of files whose values must be converted. If no files remain after this group, marks the conversion
     /// as done.</summary>
     public async Task<List<TableFile>> TakeConversionsAsync(IReadOnlyList<Column> columns, TableState state, CancellationToken ct)

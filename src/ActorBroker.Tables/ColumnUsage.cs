@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Columnar;
+using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 
@@ -31,7 +32,7 @@ internal sealed class ColumnUsage(TableFolder folder, FileSet files)
         {
             if (!MayHaveValues(file, column, lastId) || empty.Contains(file.Path)) continue;
             var deletes = files.DeletesOf(file);
-            if (ValueCount(file, column) > (deletes?.Rows ?? 0) || await ReadAsync(file, deletes, column, ct))
+            if (ValueCount(file, column) > (deletes?.Rows ?? 0) || await HasValueAsync(file, column, (_, _) => true, ct))
             {
                 _fileWithValue[column.Id] = (file.Path, deletes?.Path);
                 return true;
@@ -45,18 +46,34 @@ internal sealed class ColumnUsage(TableFolder folder, FileSet files)
         return false;
     }
 
+    /// <summary>Whether an integer column has a value that a double would change.</summary>
+    public async Task<bool> HasLargeIntegersAsync(Column column, int lastId, CancellationToken ct)
+    {
+        await foreach (var file in files.ReadDataAsync(ct))
+        {
+            var known = file.Statistics.FirstOrDefault(each => each.Id == column.Id)?.As(DataKind.Int64);
+            if (!MayHaveValues(file, column, lastId) || (IsSafe(known?.Lower) && IsSafe(known?.Upper))) continue;
+            if (await HasValueAsync(file, column, (values, row) => !JsonTokens.IsSafe(values[row]), ct)) return true;
+        }
+
+        return false;
+
+        static bool IsSafe(byte[]? bound) => bound is not null && JsonTokens.IsSafe(BitConverter.ToInt64(bound));
+    }
+
     private static long? ValueCount(TableFile file, Column column) =>
         file.Statistics.FirstOrDefault(each => each.Id == column.Id) is { } known ? known.Values - known.Nulls : null;
 
-    private async Task<bool> ReadAsync(TableFile file, TableFile? deletes, Column column, CancellationToken ct)
+    private async Task<bool> HasValueAsync(TableFile file, Column column, Func<ColumnVector, int, bool> matches, CancellationToken ct)
     {
-        var (isDeleted, start) = (await PositionDeletes.ReadAsync(folder, file, deletes, ct), 0);
+        var (isDeleted, start) = (await PositionDeletes.ReadAsync(folder, file, files.DeletesOf(file), ct), 0);
         await using var reader = await DataFileReader.OpenAsync(await folder.ReadAsync(file.Path, ct), ct);
         foreach (var group in reader.Groups)
         {
             var buffer = new RowBuffer([column]);
             await reader.ReadAsync(group.Number, buffer, ct);
-            var hasValue = Enumerable.Range(0, group.Rows).Any(row => buffer.Root.Children[0].Has(row) && !isDeleted[start + row]);
+            var values = buffer.Root.Children[0];
+            var hasValue = Enumerable.Range(0, group.Rows).Any(row => values.Has(row) && !isDeleted[start + row] && matches(values, row));
             buffer.Release();
             if (hasValue) return true;
             start += group.Rows;

@@ -12,7 +12,6 @@ internal sealed class FileSet(TableFolder folder)
     private readonly Dictionary<string, TableFile> _files = [], _deletesByTarget = [], _added = [];
     private readonly Dictionary<string, Manifest> _manifestOf = [];
     private readonly HashSet<Manifest> _manifestsToRewrite = [];
-    private readonly HashSet<int> _largeNumbers = [];
     private readonly List<TableFile> _removed = [];
     private List<Manifest> _manifests = [];
     private bool _omitsRemoved;
@@ -27,10 +26,6 @@ internal sealed class FileSet(TableFolder folder)
 
     /// <summary>The files of the last snapshot that the next one lacks.</summary>
     public IReadOnlyCollection<TableFile> Removed => _removed;
-
-    /// <summary>The IDs of columns whose bounds, read as 64-bit integers, have exceeded 2^53. An integer column among them cannot become a
-    /// double without loss.</summary>
-    public IReadOnlySet<int> LargeIntegers => _largeNumbers;
 
     public bool HasRemovals => _manifestsToRewrite.Count > 0 || Added.Any(file => file.ReferencedDataFile is not null);
 
@@ -114,12 +109,8 @@ internal sealed class FileSet(TableFolder folder)
         return await folder.AddAsync(TableFolder.Metadata, "-list.avro", list, ct);
     }
 
-    private static bool IsLarge(byte[]? bound) =>
-        bound?.Length == sizeof(long) && BitConverter.ToInt64(bound) is > 1L << 53 or < -(1L << 53);
-
     private void Track(TableFile file)
     {
-        _largeNumbers.UnionWith(file.Statistics.Where(each => IsLarge(each.Lower) || IsLarge(each.Upper)).Select(each => each.Id));
         var times = file.Statistics.FirstOrDefault(each => each.Id == IcebergSchema.TimestampId);
         _files.Add(file.Path, file = file with
         {

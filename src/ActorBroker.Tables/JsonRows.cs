@@ -7,81 +7,36 @@ using ActorBroker.Registry.Rows;
 
 namespace ActorBroker.Tables;
 
-/// <summary>Writes JSON objects into a buffer. If a field has no declared type, its type is inferred from its values, and nested values
+/// <summary>Writes JSON objects into a buffer. If a field has no declared type, its type is guessed from its values, and nested values
 /// stay JSON.</summary>
-/// <param name="largeIntegers">The stored columns that have an integer which a double cannot hold.</param>
-internal sealed class JsonRows(RowBuffer buffer, ColumnEvolution evolution, CellWriter cells, IReadOnlySet<int> largeIntegers)
+internal sealed class JsonRows(RowBuffer buffer, ColumnEvolution evolution, CellWriter cells, GuessedColumns guessed, SpareColumns spare)
 {
-    private static readonly JsonReaderOptions Options = new() { MaxDepth = 256 };
+    /// <summary>An escaped character takes six bytes, so a longer name cannot be that of a column.</summary>
+    private const int NameBytesMax = 6 * RowBuffer.NameLengthMax, KnownNamesMax = 10 * RowBuffer.ColumnsMax;
+    private readonly char[] _name = new char[NameBytesMax];
 
-    /// <summary>Integer columns that are in no file yet, so that a fraction can make them doubles in place.</summary>
-    private readonly HashSet<ColumnVector> _mayWiden = [];
+    /// <summary>Saves a string for each field that does not come in the expected order.</summary>
+    private readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> _knownNames =
+        new HashSet<string>().GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <summary>Integer columns that cannot become doubles.</summary>
-    private readonly HashSet<ColumnVector> _exact = [];
+    private byte[] _masked = [];
 
+    /// <param name="json">A value for which <see cref="JsonTokens.IsObject"/> is true.</param>
     /// <param name="isChange">The row is from a change event, so its list of unchanged fields does not become a column.</param>
     /// <param name="defined">The fields that the database has declared.</param>
-    /// <exception cref="FormatException">The value is not a JSON object, or the table cannot have its columns.</exception>
+    /// <exception cref="FormatException">The value is not valid JSON.</exception>
     public void Put(int row, ReadOnlySpan<byte> json, bool isChange, ChangeRows? defined)
     {
-        if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..])
-        {
-            throw new FormatException($"the value has no schema and is not a JSON object. For such topics, set {TableNames.Format}=bytes");
-        }
-
-        if (!Utf8.IsValid(json))
-        {
-            throw new FormatException($"the value is not UTF-8. Change its producer's encoding, or set {TableNames.Format}=bytes");
-        }
-
-        var previous = buffer.Root;
-        var reader = new Utf8JsonReader(json, Options);
+        if (!Utf8.IsValid(json)) throw new FormatException("the value is not UTF-8");
         try
         {
-            reader.Read();
-            while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-            {
-                if (defined?.Find(ref reader) is { } field)
-                {
-                    reader.Read();
-                    PutDefined(defined, field, row, ref reader, json);
-                    continue;
-                }
-
-                // Successor is the column whose field followed this one in the last row. Trying it first avoids a lookup by name.
-                var column = previous.Successor is { } expected && reader.ValueTextEquals(expected.Utf8Source) ? expected : null;
-                var name = column?.Source ?? reader.GetString()!;
-                reader.Read();
-                column ??= evolution.LiveOf(name);
-                if (reader.TokenType == JsonTokenType.Null && defined?.IsJsonNull(name) == true)
-                {
-                    // The source connector's flatten setting creates fields that the database does not declare.
-                    column ??= AddColumn(name, ref reader);
-                    if (column.Kind == DataKind.String || !evolution.IsDeclared(column)) cells.PutText(column, row, JsonNulls.Text);
-                    continue;
-                }
-
-                if (reader.TokenType == JsonTokenType.Null ? column is null
-                    : isChange && reader.TokenType == JsonTokenType.StartArray && name == RowChange.UnchangedField)
-                {
-                    reader.Skip();
-                    continue;
-                }
-
-                previous = previous.Successor = column ?? AddColumn(name, ref reader);
-                if (!TryPutAsIs(previous, row, ref reader)) PutConverted(previous, row, ref reader, json);
-            }
-
-            reader.Read();    // throws if anything follows the object
+            PutFields(row, JsonTokens.WithoutMark(json), isChange, defined);
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
             throw new FormatException($"the value is not valid JSON: {cause.Message}", cause);
         }
     }
-
-    private static bool IsInteger(ReadOnlySpan<byte> number) => !number.ContainsAny(".eE"u8);
 
     private static ReadOnlySpan<byte> RawValue(scoped ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
     {
@@ -90,33 +45,57 @@ internal sealed class JsonRows(RowBuffer buffer, ColumnEvolution evolution, Cell
         return json[start..(int)reader.BytesConsumed];
     }
 
-    private static string TextOf(ref Utf8JsonReader reader, ReadOnlySpan<byte> json) =>
-        reader.TokenType == JsonTokenType.String ? reader.GetString()! : Encoding.UTF8.GetString(RawValue(ref reader, json));
-
-    /// <summary>The common cases, which allocate nothing.</summary>
-    private static bool TryPutAsIs(ColumnVector column, int row, ref Utf8JsonReader reader)
+    private static string TextOf(ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
     {
-        switch (reader.TokenType, column.Kind)
+        try
         {
-            case (JsonTokenType.Null, _):
-                column.Clear(row);
-                return true;
-            case (JsonTokenType.String, DataKind.String) when !reader.ValueIsEscaped:
+            if (reader.TokenType == JsonTokenType.String) return reader.GetString()!;
+        }
+        catch (InvalidOperationException)
+        {
+            // See PutText.
+        }
+
+        return Encoding.UTF8.GetString(RawValue(ref reader, json));
+    }
+
+    /// <summary>Anything but a string is stored as JSON. So is a string with half of a surrogate pair, which UTF-8 cannot hold.</summary>
+    private static void PutText(ColumnVector column, int row, ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            if (reader.TokenType != JsonTokenType.String) column.SetBytes(row, RawValue(ref reader, json));
+            else if (!reader.ValueIsEscaped) column.SetBytes(row, reader.ValueSpan);
+            else column.Shorten(row, reader.ValueSpan.Length - reader.CopyString(column.Allocate(row, reader.ValueSpan.Length)));
+        }
+        catch (InvalidOperationException)
+        {
+            column.SetBytes(row, RawValue(ref reader, json));
+        }
+    }
+
+    /// <summary>The common cases, in which a value has its column's type.</summary>
+    private static bool TryPutAsIs(ColumnVector column, int row, ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
+    {
+        switch (column.Kind, reader.TokenType)
+        {
+            case (DataKind.String, JsonTokenType.String) when !reader.ValueIsEscaped:
                 column.SetBytes(row, reader.ValueSpan);
                 return true;
-            case (JsonTokenType.String, DataKind.String):
-                column.Shorten(row, reader.ValueSpan.Length - reader.CopyString(column.Allocate(row, reader.ValueSpan.Length)));
+            case (DataKind.String, _):
+                PutText(column, row, ref reader, json);
                 return true;
-            case (JsonTokenType.True or JsonTokenType.False, DataKind.Boolean):
-                column.Set(row, reader.GetBoolean() ? 1 : 0);
+            case (DataKind.Boolean, JsonTokenType.True or JsonTokenType.False):
+                column.Set(row, reader.TokenType == JsonTokenType.True ? 1 : 0);
                 return true;
-            case (JsonTokenType.Number, DataKind.Int64) when reader.TryGetInt64(out var whole):
+            case (DataKind.Int64, JsonTokenType.Number) when reader.TryGetInt64(out var whole) && (whole != 0 || reader.ValueSpan is [_]):
                 column.Set(row, whole);
                 return true;
-            case (JsonTokenType.Number, DataKind.Int32) when reader.TryGetInt32(out var small):
+            case (DataKind.Int32, JsonTokenType.Number) when reader.TryGetInt32(out var small):
                 column.Set(row, small);
                 return true;
-            case (JsonTokenType.Number, DataKind.Float64) when reader.TryGetDouble(out var number) && Math.Abs(number) < 1L << 53:
+            case (DataKind.Float64, JsonTokenType.Number)
+                when reader.TryGetDouble(out var number) && JsonTokens.HasDigitsOf(reader.ValueSpan, number):
                 column.SetDouble(row, number);
                 return true;
             default:
@@ -134,74 +113,115 @@ internal sealed class JsonRows(RowBuffer buffer, ColumnEvolution evolution, Cell
         {
             if (column.Kind == DataKind.String && defined.IsJsonNull(field.Name)) column.SetText(row, JsonNulls.Text);
         }
-        else if (column.Kind == DataKind.String && (type.Kind == DataKind.Json || reader.TokenType != JsonTokenType.String))
+        else if (column.Kind == DataKind.String && type.Kind == DataKind.Json)
         {
             column.SetBytes(row, RawValue(ref reader, json));
         }
-        else if (!TryPutAsIs(column, row, ref reader))
+        else if (!TryPutAsIs(column, row, ref reader, json))
         {
             defined.Put(row, field, TextOf(ref reader, json));
         }
     }
 
-    private ColumnVector AddColumn(string name, ref Utf8JsonReader reader)
+    private void PutFields(int row, ReadOnlySpan<byte> json, bool isChange, ChangeRows? defined)
     {
-        var column = buffer.AddColumn(buffer.Root, name, reader.TokenType switch
+        var (previous, hasDuplicates) = (buffer.Root, false);
+        var reader = new Utf8JsonReader(JsonTokens.MaskNonFinite(json, ref _masked), JsonTokens.Options);
+        reader.Read();
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            JsonTokenType.True or JsonTokenType.False => TypeWidening.Boolean,
-            JsonTokenType.Number when reader.TryGetInt64(out _) => TypeWidening.Long,
-            JsonTokenType.Number => IsInteger(reader.ValueSpan) ? DataType.Decimal(TableNames.PrecisionMax, 0) : TypeWidening.Double,
-            _ => TypeWidening.Text,
-        });
-        if (column.Kind == DataKind.Int64) _mayWiden.Add(column);
-        return column;
+            if (defined?.Find(ref reader) is { } field)
+            {
+                reader.Read();
+                PutDefined(defined, field, row, ref reader, json);
+                continue;
+            }
+
+            // Successor is the column whose field followed this one in the last row. Trying it first avoids a lookup by name.
+            var column = previous.Successor is { } expected && !reader.ValueIsEscaped && reader.ValueSpan.SequenceEqual(expected.Utf8Source)
+                ? expected
+                : null;
+            var (name, start) = (column?.Source ?? NameOf(ref reader), (int)reader.TokenStartIndex);
+            reader.Read();
+            column ??= name is null ? null : evolution.LiveOf(name);
+            if (column is not null) previous = previous.Successor = column;
+            if (column?.Has(row) == true)
+            {
+                hasDuplicates = true;
+                column.Clear(row);
+            }
+
+            if (reader.TokenType == JsonTokenType.Null ? !KeepsJsonNull(column, name, defined)
+                : isChange && reader.TokenType == JsonTokenType.StartArray && name == RowChange.UnchangedField)
+            {
+                reader.Skip();
+            }
+            else if ((column ?? AddColumn(name, reader, json)) is not { } target)
+            {
+                reader.Skip();
+                spare.AddField(row, json[start..(int)reader.BytesConsumed]);
+            }
+            else if (!TryPutAsIs(target, row, ref reader, json))
+            {
+                previous = PutConverted(target, row, ref reader, json);
+            }
+        }
+
+        reader.Read();    // throws if anything follows the object
+        spare.CompleteFields(row);
+
+        // As in JavaScript and Python, the last of several equal names counts. The earlier values are kept too.
+        if (hasDuplicates) spare.PutValue(row, json);
     }
 
-    private void PutConverted(ColumnVector column, int row, ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
+    /// <returns>Null for a name that no column can have.</returns>
+    private string? NameOf(ref Utf8JsonReader reader)
     {
-        if (column.Kind == DataKind.String)
+        try
         {
-            column.SetBytes(row, RawValue(ref reader, json));
-            return;
+            if (reader.ValueSpan.Length > NameBytesMax) return null;
+            var text = _name.AsSpan(0, reader.CopyString(_name));
+            if (_knownNames.TryGetValue(text, out var name)) return name;
+            if (SpareColumns.IsReserved(name = text.ToString())) return null;
+            if (_knownNames.Set.Count < KnownNamesMax) _knownNames.Set.Add(name);
+            return name;
         }
-
-        if (reader.TokenType == JsonTokenType.Number && column.Kind == DataKind.Int64 && !evolution.IsDeclared(column))
+        catch (InvalidOperationException)
         {
-            column = Widened(column, ref reader);
+            return null;    // half of a surrogate pair
         }
-
-        var text = TextOf(ref reader, json);
-        if (column.Children.Count == 0) cells.PutText(column, row, text);
-        else cells.Reject(column, row, row, text, $"its column is a {IcebergSchema.NameOf(column.Type)}, which needs a schema");
     }
 
-    /// <returns>A column for a number that is not a 64-bit integer; the given column if no wider type can hold all of that column's
-    /// values.</returns>
-    private ColumnVector Widened(ColumnVector column, ref Utf8JsonReader reader)
-    {
-        if (IsInteger(reader.ValueSpan))
-        {
-            var fits = reader.ValueSpan.TrimStart((byte)'-').Length <= TableNames.PrecisionMax;
-            return fits ? evolution.Widen(column, DataType.Decimal(TableNames.PrecisionMax, 0)) : column;
-        }
+    /// <summary>The source connector's flatten setting creates fields that the database does not declare, and that hold JSON.</summary>
+    private bool KeepsJsonNull(ColumnVector? column, string? name, ChangeRows? defined) =>
+        name is not null && defined?.IsJsonNull(name) == true
+        && (column is null || column.Kind == DataKind.String || !evolution.IsDeclared(column));
 
-        var isTypeFinal = !_mayWiden.Contains(column);
-        if (!reader.TryGetDouble(out var number) || !double.IsFinite(number) || largeIntegers.Contains(column.Id) || _exact.Contains(column)
-            || (isTypeFinal && double.IsInteger(number) && Math.Abs(number) < long.MaxValue))
+    /// <returns>Null if the field cannot have a column.</returns>
+    private ColumnVector? AddColumn(string? name, Utf8JsonReader value, ReadOnlySpan<byte> json) =>
+        name is not null && buffer.CanAdd(name)
+            ? buffer.AddColumn(buffer.Root, name, GuessedColumns.TypeOf(RawValue(ref value, json)))
+            : null;
+
+    /// <returns>The field's column, which is another one if it had to widen.</returns>
+    private ColumnVector PutConverted(ColumnVector column, int row, ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
+    {
+        if (!guessed.IsGuessed(column))
         {
+            var text = TextOf(ref reader, json);
+            if (column.Children.Count == 0) cells.PutText(column, row, text);
+            else cells.Reject(column, row, row, text, $"its column is a {IcebergSchema.NameOf(column.Type)}, which needs a schema");
             return column;
         }
 
-        int[] rows = [.. Enumerable.Range(0, buffer.Count).Where(column.Has)];
-        if (!Array.TrueForAll(rows, row => ScalarCells.IsExactAsDouble(column[row])))
-        {
-            _exact.Add(column);
-            return column;
-        }
+        var atValue = reader;
+        var value = RawValue(ref reader, json);
+        if (GuessedColumns.TryPutNumber(column, row, value)) return column;
 
-        if (isTypeFinal) return evolution.Widen(column, TypeWidening.Double);
-        foreach (var row in rows) column.SetDouble(row, column[row]);
-        column.Type = TypeWidening.Double;
+        // A record that turns out to be unreadable must not have widened a column.
+        JsonTokens.Validate(reader);
+        column = guessed.WidenFor(column, value);
+        Check.That(TryPutAsIs(column, row, ref atValue, json) || GuessedColumns.TryPutNumber(column, row, value));
         return column;
     }
 }

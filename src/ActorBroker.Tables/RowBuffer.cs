@@ -10,9 +10,10 @@ internal sealed class RowBuffer
 {
     public const int BytesMax = 32 * ByteSizes.MiB;
 
-    /// <summary>The maximum number of columns, including nested fields.</summary>
+    /// <summary>The maximum number of columns, including nested fields. Retired columns do not count, so that a full table's columns can
+    /// widen, and so that dropping them makes no room for a field whose earlier values are in <c>_extra</c>.</summary>
     public const int ColumnsMax = 1000;
-    private const int NameLengthMax = 255;
+    public const int NameLengthMax = 255;
 
     /// <summary>Limits rows times columns, because a null takes no memory here but still takes time to write.</summary>
     private const int CellsMax = 16_000_000;
@@ -21,14 +22,15 @@ internal sealed class RowBuffer
 
     /// <summary>The parents of the columns that the current row has added.</summary>
     private readonly Stack<ColumnVector> _extendedParents = [];
-    private readonly IReadOnlySet<string>? _partitionFields;
+    private readonly TableState? _state;
     private int _columnCount;
+    private (int Generation, int Count) _retired;
 
     /// <param name="state">Needed to add or rename columns.</param>
     public RowBuffer(IReadOnlyList<Column> columns, TableState? state = null)
     {
         Root = new(new Column(0, "", DataType.Of(DataKind.Row)) { Children = columns }, _arena);
-        (LastId, _partitionFields) = (Math.Max(Column.LastIdOf(columns), state?.LastColumnId ?? 0), state?.Partitioning.Names);
+        (LastId, _state) = (Math.Max(Column.LastIdOf(columns), state?.LastColumnId ?? 0), state);
         Reindex();
     }
 
@@ -51,7 +53,7 @@ internal sealed class RowBuffer
     /// <summary>The highest field ID that the table has ever used.</summary>
     public int LastId { get; private set; }
 
-    /// <summary>Changes when a column is renamed or removed, after which fields must be bound again.</summary>
+    /// <summary>Changes when a column is renamed, retyped or removed, after which fields must be bound again.</summary>
     public int Generation { get; private set; }
 
     public long Bytes => Math.Max(_arena.AllocatedBytes, (long)Count * _columnCount * (BytesMax / CellsMax));
@@ -76,10 +78,18 @@ internal sealed class RowBuffer
     public IReadOnlyList<ColumnVector> ColumnsOf(ColumnVector parent, string source) =>
         (IReadOnlyList<ColumnVector>?)_bySource.GetValueOrDefault((parent, source)) ?? [];
 
+    /// <summary>Whether another field can have a column. SQL cannot spell a name with a null character.</summary>
+    public bool CanAdd(string source)
+    {
+        if (_retired.Generation != Generation) _retired = (Generation, _state?.Columns.Values.Count(each => each.IsRetired) ?? 0);
+        return source.Length <= NameLengthMax && !source.Contains('\0', StringComparison.Ordinal)
+            && _columnCount - _retired.Count < ColumnsMax;
+    }
+
     /// <exception cref="FormatException">The table cannot have this column.</exception>
     public ColumnVector AddColumn(ColumnVector parent, string source, DataType type)
     {
-        if (source.Length > NameLengthMax || _columnCount >= ColumnsMax)
+        if (ColumnsOf(parent, source).Count == 0 && !CanAdd(source))
         {
             throw new FormatException(
                 $"field {TypeMismatch.Excerpt(source)}: a table has at most {ColumnsMax} columns, with names of {NameLengthMax} "
@@ -90,9 +100,24 @@ internal sealed class RowBuffer
         return Add(parent, source, ColumnsOf(parent, source).Count == 0 ? source : TypeSuffixedName(source, type), type);
     }
 
-    /// <summary>Finds or adds a text column that the writer fills itself. The limit on the number of columns does not apply.</summary>
-    public ColumnVector WriterColumn(string source, string name) =>
-        ColumnsOf(Root, source).FirstOrDefault(column => column.Kind == DataKind.String) ?? Add(Root, source, name, TypeWidening.Text);
+    /// <summary>Finds or adds a column that the writer fills itself. The limit on the number of columns does not apply.</summary>
+    public ColumnVector WriterColumn(string source, string name, DataType type)
+    {
+        var known = ColumnsOf(Root, source);
+        for (var i = 0; i < known.Count; i++)
+        {
+            if (known[i].Kind == type.Kind) return known[i];
+        }
+
+        return Add(Root, source, name, type);
+    }
+
+    /// <summary>Changes the type of a top-level column. The caller converts its values.</summary>
+    public void Retype(ColumnVector column, DataType type)
+    {
+        column.Type = type;
+        Reindex();
+    }
 
     public void Rename(ColumnVector parent, ColumnVector column, string source, string name)
     {
@@ -134,7 +159,7 @@ internal sealed class RowBuffer
     private string FreeName(ColumnVector parent, string name, ColumnVector? owner)
     {
         name = name.Replace('.', '_');    // readers index columns by their dotted paths, and refuse a table in which two are equal
-        while (name is "" or "_timestamp_day" or "_timestamp_hour" || _partitionFields?.Contains(name) == true
+        while (name is "" or "_timestamp_day" or "_timestamp_hour" || _state?.Partitioning.Names.Contains(name) == true
             || parent.Children.Exists(other => other != owner && other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
         {
             name += "_";

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Numerics;
 using System.Text;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Registry.Rows;
@@ -12,22 +11,12 @@ internal static class ScalarCells
 {
     public static bool IsExactAsDouble(long number) => (Int128)(double)number == number;
 
-    public static bool IsZero(DecimalValue number) => !number.Text.AsSpan().ContainsAnyInRange('1', '9');
-
     /// <summary>Whether a decimal column holds a finite number exactly.</summary>
     public static bool Fits(DecimalValue number, DataType type)
     {
         var text = number.Text.AsSpan();
         return text[..^number.Scale].TrimEnd('.').TrimStart("-0").Length <= type.Precision - type.Scale
             && text[^number.Scale..].TrimEnd('0').Length <= type.Scale;
-    }
-
-    /// <summary>Rounds a finite number half away from zero, as PostgreSQL does.</summary>
-    public static DecimalValue Rounded(DecimalValue number, int scale)
-    {
-        if (number.Scale <= scale) return number;
-        var kept = new DecimalValue(number.Text[..^(number.Scale - scale - 1)]).Unscaled(scale + 1);
-        return DecimalValue.Of(kept.Sign * ((BigInteger.Abs(kept) + 5) / 10), scale);
     }
 
     /// <summary>A value of another type than the column's is converted through its text.</summary>
@@ -47,10 +36,19 @@ internal static class ScalarCells
 
         var isRounded = column.Kind == DataKind.Float64
             && long.TryParse(text, CultureInfo.InvariantCulture, out var whole) && !IsExactAsDouble(whole);
-        if (isRounded || !TryPut(column, slot, RowJson.Parse(column.Type, text)))
+        if (isRounded || InfiniteTimes.Is(column.Type, text) || !TryPut(column, slot, RowJson.Parse(column.Type, text)))
         {
             throw new FormatException($"{TypeMismatch.Excerpt(text)} does not fit the column's type, {IcebergSchema.NameOf(column.Type)}");
         }
+    }
+
+    /// <summary>Reads a cell that is not null as the text that <see cref="Parse"/> takes.</summary>
+    public static string TextAt(ColumnVector column, int slot)
+    {
+        var text = RowJson.ToText(column.Type, ValueAt(column, slot))!;
+
+        // These zeros come from the column's scale, not from the number.
+        return column.Type == ColumnTypes.AnyDecimal ? text.TrimEnd('0').TrimEnd('.') : text;
     }
 
     /// <summary>Reads a cell as a value of the row model.</summary>

@@ -21,6 +21,7 @@ internal sealed class TableBatch
     private readonly TypedRows _typed;
     private readonly JsonRows _json;
     private readonly ChangeRows _changed;
+    private readonly SpareColumns _spare;
     private readonly KeySchemas _keySchemas;
     private readonly List<int> _appended = [];
     private readonly HashSet<PartitionValue> _partitions = [];
@@ -33,16 +34,16 @@ internal sealed class TableBatch
     private long _rejectedBytes;
 
     /// <param name="state">The batch's own copy.</param>
-    /// <param name="largeIntegers">See <see cref="JsonRows"/>.</param>
-    public TableBatch(IReadOnlyList<Column> columns, TableLayout layout, long[] offsets, TableState state, IReadOnlySet<int> largeIntegers)
+    public TableBatch(IReadOnlyList<Column> columns, TableLayout layout, long[] offsets, TableState state)
     {
         (Rows, Mode, Offsets, State, _layout) = (new RowBuffer(columns, state), layout.Mode, [.. offsets], state, layout);
         _columns = new(Rows, state);
+        (Guessed, _spare) = (new(Rows, _columns), new(Rows));
         _columns.Declare(layout.IsRaw ? "_value:binary" : layout.Columns);
         _rawValue = layout.IsRaw ? _columns.LiveOf("_value") : null;
         _hasEnvelopeColumns = _columns.LiveOf("op") is not null;
         var cells = new CellWriter(Rows, state, _columns, Errors);
-        (_typed, _json) = (new(Rows, _columns, cells), new(Rows, _columns, cells, largeIntegers));
+        (_typed, _json) = (new(Rows, _columns, cells), new(Rows, _columns, cells, Guessed, _spare));
         (_changed, _keySchemas) = (new(Rows, state, _columns, cells), new(state.Keys));
     }
 
@@ -54,6 +55,10 @@ internal sealed class TableBatch
 
     public CellErrors Errors { get; } = new();
 
+    public GuessedColumns Guessed { get; }
+
+    /// <summary>The records that cannot be rows: unreadable change events, and those without the key that a current-state table needs.
+    /// </summary>
     public List<Rejection> Rejections { get; } = [];
 
     /// <summary>The last dead letter that reports records which were deleted from the log, as by DeleteRecords, before the table read
@@ -172,7 +177,7 @@ internal sealed class TableBatch
         }
         catch (UnknownSchemaException cause)
         {
-            Reject(record, cause.Message);
+            AddUnreadable(record, cause.Message);
             return;
         }
 
@@ -200,7 +205,7 @@ internal sealed class TableBatch
             _unknownSchemas[schemaId] = cause.Message;
         }
 
-        if (_unknownSchemas.TryGetValue(schemaId, out var problem)) Reject(record, problem);
+        if (_unknownSchemas.TryGetValue(schemaId, out var problem)) AddUnreadable(record, problem);
         else DecodeAndAdd(record, value, codecs);
     }
 
@@ -216,14 +221,39 @@ internal sealed class TableBatch
                 case var typed: Add(record, typed, null); break;
             }
 
-            Accepted++;
-            Advance(record.Partition, record.Offset.Value + 1);
+            Accept(record);
         }
         catch (FormatException cause)
         {
-            Reject(record, cause.Message);
+            AddUnreadable(record, cause.Message, cause is NoRowException);
         }
     }
+
+    private void Accept(Record record)
+    {
+        Accepted++;
+        Advance(record.Partition, record.Offset.Value + 1);
+    }
+
+    /// <summary>Keeps the record's bytes in a row, unless it is unknown which row the record changes.</summary>
+    private void AddUnreadable(Record record, string reason, bool mustReject = false)
+    {
+        if (mustReject || MayBeChangeEvent(record) || (Mode == TableMode.Upsert && record.Key is null))
+        {
+            Reject(record, reason);
+            return;
+        }
+
+        var row = AddRow(record, null, null, default);
+        if (record.Value is not null) _spare.PutValue(row, record.Value);
+        Errors.Add(row, new(CellError.WholeValue, null, reason));
+        if (Mode == TableMode.Auto) Mode = TableMode.Append;
+        if (Mode == TableMode.Append) _appended.Add(row);
+        else Changes.Upsert(RowKey.Of(record.Partition, record.Key), row, [], hasPrevious: true);
+        Accept(record);
+    }
+
+    private bool MayBeChangeEvent(Record record) => State.Latest is not null || SinkLosses.IsChangeEvent(record.Headers, record.Value);
 
     private void Reject(Record record, string reason)
     {
@@ -236,7 +266,7 @@ internal sealed class TableBatch
         }
         else if (!HasMissedRecords)
         {
-            HasMissedRecords = State.Latest is not null || SinkLosses.IsChangeEvent(record.Headers, record.Value);
+            HasMissedRecords = MayBeChangeEvent(record);
         }
 
         Advance(record.Partition, record.Offset.Value + 1);
@@ -245,6 +275,7 @@ internal sealed class TableBatch
     private void Add(Record record, TypedValue? typed, byte[]? json)
     {
         var hasHeaders = record.Headers.Count > 0;
+        if (hasHeaders && typed is { } decoded) InfiniteTimes.Restore(decoded, record.Headers);
         var definition = hasHeaders && _rawValue is null ? ChangeColumns.Read(record.Headers, _lastDefinition) : null;
         _lastDefinition = definition ?? _lastDefinition;
         var isPlainRow = hasHeaders && RowChange.IsPlainRow(record.Headers);
@@ -260,7 +291,7 @@ internal sealed class TableBatch
         }
         else if (change.Problem is { } problem)
         {
-            throw new FormatException(problem);
+            throw new NoRowException(problem);
         }
         else if (change.Action == RowAction.Truncate)
         {
@@ -312,7 +343,7 @@ internal sealed class TableBatch
 
     private void Upsert(Record record, ChangeEvent change, ChangeOrigin origin)
     {
-        var given = record.Key ?? throw new FormatException(
+        var given = record.Key ?? throw new NoRowException(
             $"the record has no key, which a current-state table needs. For such topics, set {TableNames.Mode}=append");
         if (UnifiedOf(given) is { } unified)
         {
@@ -361,9 +392,8 @@ internal sealed class TableBatch
             var defined = isDefined ? _changed : null;
             if (typed is null) defined?.ReadJsonNulls(record.Headers);
             if (typed is { } value && defined is not null) defined.Put(row, value);
-            else if (typed is { } plain) _typed.Put(row, plain);
-            else if (json is not null && _rawValue is null) _json.Put(row, json, isUpsert && origin.IsChangeEvent, defined);
-            else if (json is not null) _rawValue!.SetBytes(row, json);
+            else if (typed is { } plain) PutTyped(row, plain);
+            else if (json is not null) PutUntyped(row, json, isUpsert && origin.IsChangeEvent, defined);
         }
         catch (FormatException)
         {
@@ -376,6 +406,25 @@ internal sealed class TableBatch
         if (partition != _lastPartition || _partitions.Count == 0) _partitions.Add(_lastPartition = partition);
         return row;
     }
+
+    /// <summary>A value with more fields than the table can have columns is stored like JSON, whose further fields share one.</summary>
+    private void PutTyped(int row, TypedValue value)
+    {
+        if (_typed.TryPut(row, value)) return;
+        var fields = DataType.Row("", TypedRows.FieldsOf(value.Type));
+        _json.Put(row, RowJson.ToBytes(fields, TypedRows.ValuesOf(value)), isChange: false, null);
+    }
+
+    private void PutUntyped(int row, byte[] value, bool isChange, ChangeRows? defined)
+    {
+        if (_rawValue is not null) _rawValue.SetBytes(row, value);
+        else if (JsonTokens.IsObject(value)) _json.Put(row, value, isChange, defined);
+        else if (State.Latest is null) _spare.PutValue(row, value);
+        else throw new FormatException("the value has no schema and is not a JSON object, unlike a change event");
+    }
+
+    /// <summary>A record that can be read, but cannot be a row of this table.</summary>
+    private sealed class NoRowException(string message) : FormatException(message);
 
     /// <summary>Where a row comes from. The default value stands for an ordinary record that is not a database's change event.</summary>
     private readonly record struct ChangeOrigin(bool IsChangeEvent, ChangeTime Time, ChangeColumns? Definition);

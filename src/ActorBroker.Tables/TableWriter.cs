@@ -110,11 +110,12 @@ internal sealed class TableWriter : IDisposable
 
     public TableFile? DeletesOf(TableFile data) => _files.DeletesOf(data);
 
-    public TableBatch NewBatch() => new(Columns, Metadata.Layout, Offsets, TableState.Parse($"{State}"), _files.LargeIntegers);
+    public TableBatch NewBatch() => new(Columns, Metadata.Layout, Offsets, TableState.Parse($"{State}"));
 
     public async Task WriteAsync(TableBatch batch, CancellationToken ct)
     {
         foreach (var file in batch.ReplacesTable ? _files.Data.ToArray() : []) RemoveFile(file);
+        await _columnMigration.ProtectLargeIntegersAsync(batch, ct);
         await _keys.ApplyAsync(batch, ct);
         var partitions = batch.Complete();
         (Columns, Offsets, State) = (batch.Rows.Columns, [.. batch.Offsets], batch.State);
@@ -122,7 +123,7 @@ internal sealed class TableWriter : IDisposable
         var spec = partitions.Count == 0 ? 0 : UseSpec(batch.Partitioner).Id;
         foreach (var rows in partitions) await AddFileAsync(spec, rows.Key, 0, file => file.AddAsync(batch.Rows, [.. rows], ct), ct);
         batch.Rows.Release();
-        if (batch.HasConversions) State.ConvertBefore = Folder.NextVersion;
+        if (batch.HasConversions) State.ConvertBefore = Math.Max(1, Folder.NextVersion);    // 0 means no conversion
         await MigrateColumnsAsync(ct);
     }
 

@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Tests.Tables;
 public sealed class ColumnTests
 {
     [Fact]
-    public async Task Json_types_are_fixed_by_the_first_commit()
+    public async Task Json_types_are_guessed_from_the_values()
     {
         var table = new TableDriver(new MemoryObjectStore());
 
@@ -17,29 +17,17 @@ public sealed class ColumnTests
     }
 
     [Theory]
-    [InlineData("""{"new":1""", "not valid JSON"), InlineData("""{"new":1} 2""", "not valid JSON")]
-    [InlineData("""{"new":"\ud800"}""", "not valid JSON"), InlineData("text", "table.format=bytes"), InlineData("", "not a JSON object")]
-    public async Task Rejected_record_leaves_neither_row_nor_column(string value, string reason)
+    [InlineData("""{"new":1""", true), InlineData("""{"new":1} 2""", true), InlineData("text", false), InlineData("", false)]
+    public async Task Value_that_is_no_JSON_object_is_kept_whole_and_adds_no_other_column(string value, bool isError)
     {
         var table = new TableDriver(new MemoryObjectStore());
         await table.WriteAsync("""{"n":1,"x":0.5}""");
 
-        var rejected = await table.WriteAsync(value, """{"new":"text"}""");
+        Assert.Empty(await table.WriteAsync(value, """{"new":"text"}"""));
 
-        Assert.Contains(reason, Assert.Single(rejected), StringComparison.Ordinal);
-        Assert.Equal(["1|0.5|", "||text"], await table.RowsAsync());
-    }
-
-    [Fact]
-    public async Task Record_with_too_many_fields_is_rejected()
-    {
-        var table = new TableDriver(new MemoryObjectStore());
-        var fields = string.Join(',', Enumerable.Range(0, 5000).Select(number => $"\"f{number}\":1"));
-
-        var rejected = await table.WriteAsync($"{{{fields}}}", """{"n":1}""");
-
-        Assert.Contains("at most 1000 columns", Assert.Single(rejected), StringComparison.Ordinal);
-        Assert.Equal("n long", await table.ColumnsAsync());
+        Assert.Equal($"n long, x double, _value binary, new string{(isError ? ", _errors string" : "")}", await table.ColumnsAsync());
+        Assert.Equal(["1|0.5||", $"||{value}|", "|||text"], await table.RowsAsync("n", "x", "_value", "new"));
+        Assert.Equal(isError, await table.AlarmAsync() is not null);
     }
 
     [Fact]

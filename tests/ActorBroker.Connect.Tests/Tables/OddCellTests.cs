@@ -8,8 +8,8 @@ public sealed class OddCellTests
     private readonly TableDriver _table = new(new MemoryObjectStore());
 
     [Theory]
-    [InlineData("decimal", "0.66666666666666666667", "decimal(38, 18)", "1.000000000000000000", "0.666666666666666667")]
-    [InlineData("decimal", "-0.0000000000000000015", "decimal(38, 18)", "1.000000000000000000", "-0.000000000000000002")]
+    [InlineData("decimal", "0.66666666666666666667", "string", "1", "0.66666666666666666667")]
+    [InlineData("decimal", "-0.000000000000000015", "decimal(38, 18)", "1.000000000000000000", "-0.000000000000000015")]
     [InlineData("decimal(78;0)", "1000000000000000000000", "decimal(38, 0)", "1", "1000000000000000000000")]
     [InlineData("decimal(78;0)", "1000000000000000000000000000000000000001", "string", "1", "1000000000000000000000000000000000000001")]
     [InlineData("decimal", "1000000000000000000000.5", "string", "1", "1000000000000000000000.5")]
@@ -75,8 +75,9 @@ public sealed class OddCellTests
     [Theory]
     [InlineData("""{"n":"many","s":"a"}""", "n"), InlineData("""{"n":[1],"s":"a"}""", "n"), InlineData("""{"x":1e999,"s":"a"}""", "x")]
     [InlineData("""{"x":9007199254740993,"s":"a"}""", "x"), InlineData("""{"id":0.5,"s":"a"}""", "id")]
-    public async Task Json_value_of_another_type_costs_only_its_cell(string value, string field)
+    public async Task Json_value_of_another_type_than_the_declared_one_costs_only_its_cell(string value, string field)
     {
+        _table.Declared = "n:long;x:double;id:long";
         await _table.WriteAsync("""{"n":1,"x":0.5,"id":9007199254740993}""");
 
         Assert.Empty(await _table.WriteAsync(value));

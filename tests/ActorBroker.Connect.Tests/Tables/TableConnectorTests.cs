@@ -10,6 +10,8 @@ namespace ActorBroker.Connect.Tests.Tables;
 
 public sealed class TableConnectorTests
 {
+    private const string Bytes = """{"schema":{"type":"struct","fields":[{"field":"x","type":"bytes"}]},"payload":{"x":"YQ=="}}""";
+
     [Fact]
     public async Task Table_ingests_history_reports_gaps_and_is_dropped_with_its_connector()
     {
@@ -27,12 +29,11 @@ public sealed class TableConnectorTests
         await harness.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Run });
 
         var entries = await harness.AwaitEntryAsync("orders", "offsets", "4");
-        Assert.Equal(["0", "3"], await new TableDriver(store) { Url = entries["metadata"] }.RowsAsync());
-        Assert.Collection(
-            (await harness.ReadAsync($"{paused.Name}-dead-letters", 2))
-                .Select(deadLetter => string.Concat(deadLetter.Headers.Select(header => Encoding.UTF8.GetString(header.Value ?? [])))),
-            headers => Assert.Contains("not a JSON object", headers, StringComparison.Ordinal),
-            headers => Assert.Contains("offsets 2 to 2 were deleted", headers, StringComparison.Ordinal));
+        Assert.Equal(["0|", "|many", "3|"], await new TableDriver(store) { Url = entries["metadata"] }.RowsAsync());
+        var headers = Assert.Single(await harness.ReadAsync($"{paused.Name}-dead-letters", 1)).Headers;
+        Assert.Contains(
+            "offsets 2 to 2 were deleted", string.Concat(headers.Select(header => Encoding.UTF8.GetString(header.Value ?? []))),
+            StringComparison.Ordinal);
 
         await harness.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Delete });
         await Eventually.TrueAsync(() => store.Objects.Count == 0, ConnectHarness.TimeLimit);
@@ -95,7 +96,7 @@ public sealed class TableConnectorTests
     }
 
     [Theory]
-    [InlineData("[1]", "is not a JSON object")]
+    [InlineData("{1}", "is not valid JSON"), InlineData("\0\0\0\0*data", "schema 42")]
     [InlineData("{\"name\":\"caf\u00e9\"}", "is not UTF-8")]
     public async Task An_unreadable_record_of_an_append_table_is_an_alarm_for_the_status_and_for_queries(string value, string reason)
     {
@@ -116,15 +117,15 @@ public sealed class TableConnectorTests
     }
 
     [Theory]
-    [InlineData("[1]", "{\"n\":\"many\"}"), InlineData("{\"n\":\"many\"}", "[1]")]
+    [InlineData(Bytes, "{\"n\":\"many\"}"), InlineData("{\"n\":\"many\"}", Bytes)]
     public async Task No_alarm_of_an_append_table_hides_another(string first, string second)
     {
         await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));
-        var topic = await harness.CreateTableTopicAsync("logs", 1);
+        var topic = await harness.CreateTableTopicAsync("logs", 1, "table.columns=n:long");
         await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
         await using var producer = harness.Client.CreateProducer<string, string>();
 
-        foreach (var (offset, value) in new[] { """{"n":1}""", first, second }.Index())
+        foreach (var (offset, value) in new[] { """{"n":1,"x":1}""", first, second }.Index())
         {
             await producer.SendAsync(new("logs", "1", value));
             await harness.AwaitEntryAsync("logs", "offsets", $"{offset + 1}");
@@ -132,7 +133,7 @@ public sealed class TableConnectorTests
 
         await harness.Client.Admin.AlterConfigsAsync("logs", new Dictionary<string, string> { ["table.mode"] = "upsert" });
 
-        string[] causes = ["lacks unreadable records", "cells could not be stored", "keeps mode append"];
+        string[] causes = ["has changed its type", "cells could not be stored", "keeps mode append"];
         await harness.StatusAsync(
             await harness.TableOfAsync("logs"),
             status => status.Lag?.Alarm is { } alarm && causes.All(cause => alarm.Contains(cause, StringComparison.Ordinal)));
