@@ -17,6 +17,7 @@ namespace ActorBroker.Query;
 internal sealed class QueryRun(CommandContext context, ITableSource source, string scratch) : IDisposable
 {
     private const int DownloadsMax = 8;
+    private readonly AmbiguousNames _ambiguous = new();
     private readonly FileCache _cache = new(context.Get(QueryCommand.Cache), context.Io.Clock);
     private readonly List<CachedTable> _cachedTables = [];
     private readonly RecordCodecs _codecs = new(RegistryAccess.Open(context, source.RegistryUrl));
@@ -64,6 +65,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             if (spellings.Key is { } topic) engine.CreateViews(spellings, await ViewOfAsync(topics[topic]));
         }
 
+        _ambiguous.Check(engine, sql);
         try
         {
             await PrintAsync(engine, sql);
@@ -128,6 +130,6 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             local.AddRange(await Task.WhenAll(files.Select(async file => file with { Path = await store.PathOfUrlAsync(file.Path, Ct) })));
         }
 
-        return await TableView.OfAsync(table.Columns, local, _since, Ct);
+        return await TableView.OfAsync(_ambiguous.Resolve(table.Metadata.Topic, table.Columns, table.State), local, _since, Ct);
     }
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Query;
 internal sealed class SqlEngine : IDisposable
 {
     /// <summary>DuckDB allows expressions 1,000 deep, and each takes a few levels of JSON.</summary>
-    private static readonly JsonDocumentOptions DeepTree = new() { MaxDepth = 8000 };
+    public static readonly JsonDocumentOptions DeepTree = new() { MaxDepth = 8000 };
 
     private readonly DuckDBConnection _connection =
         new("Data Source=:memory:;autoinstall_known_extensions=false;autoload_known_extensions=false");

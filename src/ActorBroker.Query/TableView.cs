@@ -35,7 +35,8 @@ internal static class TableView
         }
 
         var rows = string.Join(" UNION ALL ", parts);
-        return since is { } first ? $"FROM ({rows}) WHERE _timestamp >= TIMESTAMPTZ '{first.UtcDateTime:O}'" : rows;
+        var timestamp = Identifier(columns.First(column => column.Id == IcebergSchema.TimestampId).Name);
+        return since is { } first ? $"FROM ({rows}) WHERE {timestamp} >= TIMESTAMPTZ '{first.UtcDateTime:O}'" : rows;
     }
 
     /// <summary>The expression for a field of a row or struct.</summary>
