@@ -276,6 +276,7 @@ internal sealed class TableBatch
     {
         var hasHeaders = record.Headers.Count > 0;
         if (hasHeaders && typed is { } decoded) InfiniteTimes.Restore(decoded, record.Headers);
+        else if (hasHeaders && json is not null && _rawValue is null) json = InfiniteTimes.Restore(json, record.Headers);
         var definition = hasHeaders && _rawValue is null ? ChangeColumns.Read(record.Headers, _lastDefinition) : null;
         _lastDefinition = definition ?? _lastDefinition;
         var isPlainRow = hasHeaders && RowChange.IsPlainRow(record.Headers);

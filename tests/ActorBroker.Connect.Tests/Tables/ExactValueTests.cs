@@ -101,6 +101,18 @@ public sealed class ExactValueTests
         Assert.Equal(["9999-12-31", "infinity"], await _table.RowsAsync());
     }
 
+    [Fact]
+    public async Task Header_tells_infinity_from_the_last_date_of_typed_JSON()
+    {
+        var source = new SourceTableModel(1, "1 v date, 2 doc json");
+        var infinite = source.Row(2, "'v':'9999-12-31','doc':{ 'a':1.50, 'a':'9999-12-31' }");
+
+        await _table.CommitAsync(
+            source.Row(0, "'v':'9999-12-31'"), infinite with { Headers = [.. infinite.Headers, Infinities.HeaderOf("/after/v")] });
+
+        Assert.Equal(["9999-12-31|", """infinity|{ "a":1.50, "a":"9999-12-31" }"""], await _table.RowsAsync("v", "doc"));
+    }
+
     [Theory]
     [InlineData("timestamp", "v:timestamp", "'infinity'"), InlineData("timestamp[]", "", "['infinity']")]
     [InlineData("decimal", "v:decimal(12,2)", "0.125"), InlineData("decimal[]", "", "[0.66666666666666666667]")]
