@@ -249,7 +249,7 @@ internal sealed class TableBatch
         Errors.Add(row, new(CellError.WholeValue, null, reason));
         if (Mode == TableMode.Auto) Mode = TableMode.Append;
         if (Mode == TableMode.Append) _appended.Add(row);
-        else Changes.Upsert(RowKey.Of(record.Partition, record.Key), row, [], hasPrevious: true);
+        else Changes.Upsert(RowKey.Of(record.Partition, record.Key), row, record.Timestamp, [], hasPrevious: true);
         Accept(record);
     }
 
