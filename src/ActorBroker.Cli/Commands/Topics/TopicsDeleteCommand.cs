@@ -2,7 +2,6 @@ using System.CommandLine;
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands.Topics;
 
