@@ -132,8 +132,10 @@ internal sealed class Readers(ScriptContext run)
                 new(key, each.Value?.ToArray(), [.. each.Headers.Select(one => new RecordHeader(one.Name, one.Value?.ToArray()))]))));
 
             var last = fetched.FindLast(record => record.Content.KeyText == sent.Key);
+
+            // Erasing a key's latest record by its offset does not make an earlier one the key's value.
             var mustExist = last?.Content.Value is not null && !sent.Any(each => each.MayBeDeleted)
-                && !sent.Any(each => each.MayBeErased && each.Content.Id == last.Content.Id);
+                && !sent.Any(each => each.MayBeErased && (each.Content.Id == last.Content.Id || each.Offset > last.Offset));
             if (latest.Records is [var found] ? found.Offset < last?.Offset || found.Version != latest.Version : mustExist)
             {
                 run.Report(SymptomKind.Wrong, topic.Name, $"the latest record of key {sent.Key} is not that at offset {last?.Offset}");
