@@ -8,7 +8,7 @@ namespace ActorBroker.Tables;
 internal sealed class SpareColumns(RowBuffer buffer)
 {
     /// <summary>Placeholders for the source field, like <see cref="CellErrors.Source"/>.</summary>
-    private const string ValueSource = "(the record's whole value)", ExtraSource = "(fields without a column)";
+    public const string ValueSource = "(the record's whole value)", ExtraSource = "(fields without a column)";
     private static readonly DataType Binary = DataType.Of(DataKind.Bytes);
     private readonly ArrayBufferWriter<byte> _extra = new();
     private int _extraRow = -1;

@@ -47,6 +47,8 @@ internal static class StoredRows
             return raw.Has(row) ? raw.BytesAt(row).ToArray() : null;
         }
 
+        if (rows.ColumnsOf(rows.Root, SpareColumns.ValueSource) is [var whole, ..] && whole.Has(row)) return whole.BytesAt(row).ToArray();
+
         var bytes = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(bytes, RowJson.WriterOptions)) WriteFields(json, rows.ValueColumns, row);
         return bytes.WrittenSpan.ToArray();
@@ -75,6 +77,12 @@ internal static class StoredRows
                 continue;
             }
 
+            if (column is { Source: SpareColumns.ExtraSource, Kind: DataKind.String })
+            {
+                WriteExtra(json, column.BytesAt(slot).Span);
+                continue;
+            }
+
             var isDropped = ColumnEvolution.IsDropped(column.Source);
             json.WritePropertyName(isDropped ? column.Source[..^ColumnEvolution.DroppedName("").Length] : column.Source);
             Write(json, column, slot);
@@ -87,6 +95,13 @@ internal static class StoredRows
     private static void WriteRefused(Utf8JsonWriter json, ReadOnlySpan<byte> errors)
     {
         foreach (var error in JsonSerializer.Deserialize<CellError[]>(errors) ?? []) json.WriteString(error.Field, error.Value);
+    }
+
+    /// <summary>Copies the members as they were written, because they can have text that .NET does not read.</summary>
+    private static void WriteExtra(Utf8JsonWriter json, ReadOnlySpan<byte> members)
+    {
+        json.WritePropertyName("");
+        json.WriteRawValue([.. "null,"u8, .. members[1..^1]], skipInputValidation: true);
     }
 
     private static void Write(Utf8JsonWriter json, ColumnVector column, int slot)

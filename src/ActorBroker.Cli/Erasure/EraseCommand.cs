@@ -3,7 +3,6 @@ using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Output;
-using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Erasure;
 
@@ -36,7 +35,8 @@ internal sealed class EraseCommand
         var it = new EraseCommand();
         return new Command(Name, "Remove the records with some keys or field values for good, from topics and their tables.")
         {
-            it._topics, it._keys, it._fields, it._hex, it._wait, it._dryRun, it._yes, it._registry, QueryCommand.Catalog,
+            it._topics, it._keys, it._fields, it._hex, it._wait, it._dryRun, it._yes, it._registry,
+            QueryCommand.Catalog, QueryCommand.Cache,
         }.WithAction(io, it.RunAsync);
     }
 
@@ -152,6 +152,11 @@ internal sealed class EraseCommand
         var committed = erasures.SelectMany(erasure => erasure.Committed).ToList();
         var (waiting, waits) = (new Waiting(context.Io), context.Get(_wait) || await HasRemovedSegmentsAsync(context, erasures));
         if (waits) await Task.WhenAll(committed.Select(each => each.WaitAsync(waiting, context.Cancellation)));
+
+        foreach (var erasure in erasures.Where(each => each.Committed.Count > 0))
+        {
+            QueryCache.Forget(TrashNames.OwnNameOf(erasure.Search.Target.Name), context.Get(QueryCommand.Cache));
+        }
 
         var hasErased = erasures.Exists(erasure => erasure.HasErased);
         if (hasErased) report.PrintResult(erasures, await UnreachedCopies.ReadAsync(context, erasures), waits);

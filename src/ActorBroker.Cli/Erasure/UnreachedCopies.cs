@@ -36,7 +36,10 @@ internal sealed class UnreachedCopies(LineageFacts? facts, string? problem, Hash
             $"the database behind {topic}, which still has {MessageFormat.Count(search.LiveRowCount, "erased row")} and publishes a row "
             + "again when it changes: delete there, and then erase again",
         ];
-        return [.. atSource.Concat(unsearched).Concat(erasure.HasErased ? DownstreamOf(topic) : []).Union(ofBroker)];
+        string[] cached = erasure.HasErased && search.Target.MayHaveTable
+            ? ["other users' caches of `query`, until their next query"]
+            : [];
+        return [.. atSource.Concat(unsearched).Concat(erasure.HasErased ? DownstreamOf(topic) : []).Concat(cached).Union(ofBroker)];
     }
 
     /// <summary>What has read the topic, directly or through other topics, as far as the user may see it.</summary>

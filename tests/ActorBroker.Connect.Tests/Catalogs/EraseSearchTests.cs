@@ -34,6 +34,23 @@ public sealed class EraseSearchTests(SecuredNode node)
     }
 
     [Fact]
+    public async Task A_field_is_found_in_a_widened_column_and_without_a_column_and_the_cache_of_queries_is_emptied()
+    {
+        var (name, catalog) = (new string('n', 300), $"{node.Url}/iceberg");
+        var cache = Path.Combine(node.Process.Folder, "it's [a] cache");
+        await node.CreateTableAsync("odd", "append", ("a", """{"id":7}"""), ("b", """{"id":8}"""));
+        await node.CommitAsync("odd", ("c", """{"id":"7"}"""), ("d", $$"""{"{{name}}":7}"""), ("e", """[{"id":7}]"""));
+        await node.Administrator.Admin.DeleteRecordsAsync(new TopicPartition("odd", 0), new Offset(5));
+        (await node.QueryAsync("admin", "select count(*) from odd", "--catalog", catalog)).Ok();
+        Assert.NotEmpty(Directory.GetDirectories(cache, "table-odd-*", SearchOption.AllDirectories));
+
+        (await EraseAsync("admin", ["odd", "--field", "id=7", "--field", $"{name}=7", "--yes", "--wait", "--cache", cache])).Ok();
+
+        Assert.Empty(Directory.GetDirectories(cache, "table-odd-*", SearchOption.AllDirectories));
+        Assert.Equal(["k", "b"], (await node.QueryAsync("admin", "select decode(_key) as k from odd")).Ok().Lines);
+    }
+
+    [Fact]
     public async Task A_value_that_only_a_replaced_row_has_selects_its_key()
     {
         await node.CreateTableAsync("replaced", "upsert", ("a", """{"mail":"old"}"""), ("b", """{"mail":"bob"}"""));
