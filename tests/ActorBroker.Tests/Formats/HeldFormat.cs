@@ -7,10 +7,14 @@ internal static class HeldFormat
 
     /// <summary>Types, properties, constants and enum members that a <c>ClusterFeature</c> gates, as "Type" or "Type.Member". A JSON
     /// property has its stored name. The samples leave these unset, so the golden bytes still show that they are omitted.</summary>
-    private static readonly string[] WrittenAfterFinalization = [];
+    private static readonly string[] WrittenAfterFinalization = ["TopicSetting.table.retention.ms"];
 
     /// <summary>JSON properties that are written at once, because the held release skips them, and drops them when it writes.</summary>
-    private static readonly string[] SkippedByHeldRelease = ["FileCheckpoint.content"];
+    private static readonly string[] SkippedByHeldRelease =
+    [
+        "FileCheckpoint.content", "TableState.rewound-from", "TableState.erasures-applied-to", "TableState.last-erasures",
+        "TableState.deleted-since-ms", "TableState.rewrite-before", "TableState.replaced",
+    ];
 
     public static bool Includes(Type type) => !WrittenAfterFinalization.Contains(type.Name);
 
