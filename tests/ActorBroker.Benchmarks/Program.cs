@@ -52,6 +52,7 @@ return args switch
     ["import", .. var rest] => await ImportBenchmark.RunAsync(rest),
     ["persistence", .. var rest] => await PersistenceBenchmark.RunAsync(rest),
     ["table", .. var rest] => await TableBenchmark.RunAsync(rest),
+    ["table-erase", .. var rest] => await TableEraseBenchmark.RunAsync(rest),
     ["table-commits", var python] => await TableCommitsBenchmark.RunAsync(python),
     ["schemas", .. var rest] => await SchemaBenchmark.RunAsync(rest),
     ["keys", .. var rest] => await KeysBenchmark.RunAsync(rest),
@@ -83,6 +84,7 @@ static int Usage()
           core --tool PATH --node FOLDER... [--only replicated|durable|single]... [--sets N]
           native
           table [--megabytes N]
+          table-erase [--rows N]
           table-commits PYTHON
           tiering PART
           share-groups [--rounds N]
