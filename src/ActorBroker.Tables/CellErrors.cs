@@ -72,11 +72,14 @@ internal sealed class CellErrors
 
         if (column is null) return null;
         var (field, value, reason) = _byRow[last][^1];
+
+        // A reason quotes its value, and an alarm is copied to places that no erasure reaches.
+        var cause = value is null ? reason : "its value does not fit the column";
         var remedy = value is not null ? $"Correct the value, or give the column another type in {TableNames.Columns}"
             : field == CellError.WholeValue ? $"The column {field} has the record's bytes"
             : "Take a snapshot at the source";
         return $"cells could not be stored, and are null in the rows where {column.Name} is not null. The last is {field} at partition "
-            + $"{buffer.Partition[last]}, offset {buffer.Offset[last]}: {reason}. {remedy}";
+            + $"{buffer.Partition[last]}, offset {buffer.Offset[last]}: {cause}. {remedy}";
     }
 
     private static CellError[] Parse(ReadOnlySpan<byte> json)

@@ -46,6 +46,19 @@ public sealed partial class TableErasureTests
     }
 
     [Fact]
+    public async Task No_alarm_keeps_an_erased_value_that_did_not_fit_its_column()
+    {
+        await using var it = await StartAsync(Fast, ShortDelay, "table.columns=mail:long");
+        await it.WriteAsync("alice");
+        var status = await it.Harness.StatusAsync(await it.DescriptionAsync(), each => each.Lag?.Alarm is not null);
+
+        await it.EraseAndWaitAsync("alice");
+
+        Assert.DoesNotContain("alice", status.Lag!.Alarm, StringComparison.Ordinal);
+        Assert.Empty(await it.FindAsync("alice"));
+    }
+
+    [Fact]
     public async Task A_row_that_only_an_old_snapshot_has_is_erased_too()
     {
         await using var it = await StartAsync(Fast, "cleanup.policy=compact");
