@@ -46,8 +46,7 @@ internal sealed record TableOptions(string Topic, Guid TopicId, TableLayout Layo
 
     public TimeSpan CleanupDelay { get; init; }
 
-    /// <summary>The age from which compaction may remove a record; null if the topic is not compacted.</summary>
-    public long? CompactionLagMs { get; init; }
+    public bool IsCompacted { get; init; }
 
     /// <summary>The setting <c>table.offsets</c>: the offsets up to which retention may delete records, because the table has stored
     /// them.</summary>
@@ -73,7 +72,7 @@ internal sealed record TableOptions(string Topic, Guid TopicId, TableLayout Layo
             CommitInterval = Duration(TableNames.CommitInterval),
             SnapshotRetention = Duration(TableNames.SnapshotRetention),
             CleanupDelay = Duration(TableNames.CleanupDelay),
-            CompactionLagMs = isCompacted ? long.Parse(Text("min.compaction.lag.ms", "0"), CultureInfo.InvariantCulture) : null,
+            IsCompacted = isCompacted,
             ReleasedOffsets = Text(TableNames.Offsets),
         };
 

@@ -229,7 +229,6 @@ internal sealed class TableRun(
 
         // Under load, a commit is made as soon as a batch would be full, so that no backlog is left when the interval ends.
         if (batch.Fill > 0.1) _batchRecords = Math.Max(1, (long)((batch.Accepted + batch.Rejections.Count) / batch.Fill));
-        if (table.Offsets is not [] && FindRowMismatchWarning(table, batch, options) is { } warning) Raise(batch.State, "rows", warning);
         if (batch.HasMissedRecords)
         {
             Raise(batch.State, "missed", $"records were missed: see {context.Name}{InternalNames.DeadLettersSuffix}. {Rebuild}");
@@ -242,19 +241,6 @@ internal sealed class TableRun(
 
         await table.WriteAsync(batch, ct);
         await CommitAsync(table, options, batch, ct);
-    }
-
-    /// <summary>Why the table may have missing rows from this batch on.</summary>
-    private string? FindRowMismatchWarning(TableWriter table, TableBatch batch, TableOptions options)
-    {
-        if (batch is not { Mode: TableMode.Append, Gap: null } || options.CompactionLagMs is not { } lagMs) return null;
-
-        // Transaction markers and aborted records leave gaps too, so only the age of the records can rule compaction out.
-        var hasGaps = TableTail.LagOf(table.Offsets, [.. batch.Offsets]) > batch.Accepted + batch.Rejections.Count;
-        var oldestMs = Math.Min(table.Metadata.UpdatedMs, batch.Rows.Timestamp.Has(0) ? batch.Rows.Timestamp[0] / 1000 : long.MaxValue);
-        return hasGaps && NowMs - oldestMs >= lagMs
-            ? "compaction may have removed records before this append table read them: set min.compaction.lag.ms above the table's lag"
-            : null;
     }
 
     private async Task CommitAsync(TableWriter table, TableOptions options, TableBatch? batch, CancellationToken ct)

@@ -53,7 +53,7 @@ internal sealed class TableRebuild(TableContext tableContext, ConnectorContext c
             using var table = await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
             if (table.RowCount == 0) return null;
             if (table.State.RewoundFrom is not null) return "a restore has left the table with rows that the topic lacks";
-            if (table.Metadata.Layout.Mode == TableMode.Append && options.CompactionLagMs is not null)
+            if (table.Metadata.Layout.Mode == TableMode.Append && options.IsCompacted)
             {
                 return "the table has a row for each record, and the topic is compacted";
             }

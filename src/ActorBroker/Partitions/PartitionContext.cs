@@ -40,12 +40,15 @@ internal sealed record PartitionContext(
 
     public required KeyIndexMemory KeyMemory { get; init; }
 
-    /// <summary>Compaction removes no record for the sake of one from this offset on, because a sink may copy every version.</summary>
-    public Offset UnreadBySinks => Storage.SinkHolds.FirstUnread(Name, TopicId);
+    /// <summary>Compaction removes no record for the sake of one from this offset on, because a sink or an append table may copy every
+    /// version.</summary>
+    public Offset FirstUnreadVersion(TopicSettings topic) =>
+        Offset.Min(topic.Table.FirstNeededVersion(TopicId, Name.Partition), Storage.SinkHolds.FirstUnread(Name, TopicId));
 
     /// <summary>The first offset that the topic's table or a sink has yet to copy. Retention keeps the records from there on, and
     /// compaction the tombstones, because the copy would otherwise keep the deleted rows.</summary>
-    public Offset FirstUncopied(TopicSettings topic) => Offset.Min(topic.Table.FirstNeededOffset(TopicId, Name.Partition), UnreadBySinks);
+    public Offset FirstUncopied(TopicSettings topic) =>
+        Offset.Min(topic.Table.FirstNeededOffset(TopicId, Name.Partition), FirstUnreadVersion(topic));
 
     /// <summary>The hard state of a single replica that leads in this term.</summary>
     public TermStarted StateOfTerm(int term) => new(term, Node.Value) { Boot = Storage.Files.Boot };

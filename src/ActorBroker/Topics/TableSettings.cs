@@ -4,13 +4,16 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Topics;
 
-/// <summary>Whether a topic is written to an Iceberg table, and how far. The broker only holds back retention for it.</summary>
+/// <summary>Whether a topic is written to an Iceberg table, and how far. The broker only holds back retention and compaction.</summary>
 /// <param name="Offsets">See <see cref="TableNames.Offsets"/>.</param>
 internal sealed record TableSettings(bool IsEnabled, string Offsets)
 {
     public static readonly TableSettings None = new(false, "");
 
     private const long DayMs = 24 * 3600 * 1000, RetentionMaxMs = 36_500 * DayMs;
+
+    /// <summary>Whether the user has asked for a row for each record, which matters if the topic is compacted.</summary>
+    public bool IsAppend { get; init; }
 
     public static bool IsEnabledIn(ImmutableDictionary<string, string> configs) =>
         bool.TryParse(configs.GetValueOrDefault(TableNames.Enable), out var isEnabled) && isEnabled;
@@ -27,6 +30,9 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
         return new Offset(TableNames.ParseHold(Offsets, topicId).ElementAtOrDefault(partition));
     }
 
+    /// <summary>The first offset from which the table needs even the records that later ones supersede.</summary>
+    public Offset FirstNeededVersion(Guid topicId, int partition) => IsAppend ? FirstNeededOffset(topicId, partition) : new(long.MaxValue);
+
     public static IEnumerable<TopicSetting> All()
     {
         yield return new TopicSetting(
@@ -40,9 +46,10 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
             "Set by the table's writer: the offsets up to which retention may delete. Do not change it, and exclude it from drift "
                 + "detection.",
             (s, v) => v.Length == 0 || AreOffsets(v) ? s with { Table = s.Table with { Offsets = v } } : null, s => s.Table.Offsets);
-        yield return Choice(
+        var mode = Choice(
             TableNames.Mode, "append: a row for each record. upsert: a row for each key. auto: upsert for compacted and CDC topics.",
             "auto", "append", "upsert");
+        yield return mode with { Apply = (s, v) => mode.Apply(s with { Table = s.Table with { IsAppend = v == "append" } }, v) };
         yield return Choice(
             TableNames.Partitioning, "Partitions the table by the day or hour of the record timestamp, in UTC.", "day", "hour");
         yield return new TopicSetting(

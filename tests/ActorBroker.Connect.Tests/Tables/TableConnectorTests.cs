@@ -40,43 +40,41 @@ public sealed class TableConnectorTests
     }
 
     [Fact]
-    public async Task Gaps_in_a_compacted_topic_are_an_alarm_and_added_partitions_are_none()
+    public async Task Compaction_waits_for_an_append_table()
     {
         var store = new MemoryObjectStore();
         await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(store)));
-        TopicDescription[] topics =
-        [
-            await harness.CreateTableTopicAsync("state", 1, "cleanup.policy=compact"),
-            await harness.CreateTableTopicAsync("events", 1, "cleanup.policy=compact", "table.mode=append"),
-            await harness.CreateTableTopicAsync("safe", 1, "cleanup.policy=compact", "table.mode=append", "min.compaction.lag.ms=3600000"),
-        ];
-        await TableConnector.EnsureAsync(harness.Catalog, [.. topics.Select(topic => (topic.Name, topic.Id))], default);
-        foreach (var topic in topics) await harness.ProduceAsync(topic.Name, ("a", """{"n":0}"""));
-        foreach (var topic in topics) Assert.Null(await AlarmAsync(topic.Name, "1"));
+        string[] eager = ["cleanup.policy=compact", "max.compaction.lag.ms=100", "min.cleanable.dirty.ratio=0"];
+        var events = await harness.CreateTableTopicAsync("events", 1, [.. eager, "table.mode=append"]);
+        await harness.CreateTableTopicAsync("state", 1, eager);
+        foreach (var topic in (string[])["events", "state"]) await harness.ProduceAsync(topic, ("a", """{"n":0}"""), ("a", """{"n":1}"""));
 
-        // The transaction's marker leaves a gap in the offsets, which a consumer cannot tell from a gap left by compaction.
+        // No table runs yet. The other topic, written later, shows that compaction has had its turn.
+        await Eventually.TrueAsync(async () => (await harness.ReadAsync("state", 1)).Count == 1, ConnectHarness.TimeLimit);
+        await TableConnector.EnsureAsync(harness.Catalog, [(events.Name, events.Id)], default);
+
+        var table = new TableDriver(store) { Url = (await harness.AwaitEntryAsync("events", "offsets", "2"))["metadata"] };
+        Assert.Equal(["0", "1"], await table.RowsAsync());
+        await Eventually.TrueAsync(async () => (await harness.ReadAsync("events", 1)).Count == 1, ConnectHarness.TimeLimit);
+    }
+
+    [Fact]
+    public async Task A_key_that_moves_to_an_added_partition_keeps_one_row_without_an_alarm()
+    {
+        var store = new MemoryObjectStore();
+        await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(store)));
+        var topic = await harness.CreateTableTopicAsync("state", 1, "cleanup.policy=compact");
+        await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
+        await harness.ProduceAsync("state", ("a", """{"n":0}"""));
+        await harness.AwaitEntryAsync("state", "offsets", "1");
+
         await harness.Client.Admin.AddPartitionsAsync("state", 2);
-        await using var producer = harness.Client.CreateProducer<string, string>(new() { TransactionalId = "gaps" });
-        await using var transaction = await producer.BeginTransactionAsync();
-        foreach (var topic in topics) await producer.SendAsync(new(topic.Name, "a", """{"n":1}""") { Partition = 0 });
-        await transaction.CommitAsync();
-
-        Assert.Null(await AlarmAsync("safe", "3"));
-        await AwaitAlarmAsync("events", "compaction may have removed records");
         await using var moved = harness.Client.CreateProducer<string, string>();
-        await moved.SendAsync(new("state", "a", """{"n":2}""") { Partition = 1 });
-        Assert.Null(await AlarmAsync("state", "3,1"));
-        await harness.AwaitEntryAsync("state", "rows", "1");
+        await moved.SendAsync(new("state", "a", """{"n":1}""") { Partition = 1 });
 
-        async Task<string?> AlarmAsync(string topic, string offsets)
-        {
-            var url = (await harness.AwaitEntryAsync(topic, "offsets", offsets))["metadata"];
-            using var table = await TableWriter.OpenAsync(new(store), url, TimeProvider.System, default);
-            return table.Alarm;
-        }
-
-        async Task AwaitAlarmAsync(string topic, string text) => await harness.StatusAsync(
-            await harness.TableOfAsync(topic), status => status.Lag?.Alarm?.StartsWith(text, StringComparison.Ordinal) == true);
+        var table = new TableDriver(store) { Url = (await harness.AwaitEntryAsync("state", "offsets", "1,1"))["metadata"] };
+        Assert.Equal(["1"], await table.RowsAsync());
+        Assert.Null(await table.AlarmAsync());
     }
 
     [Fact]

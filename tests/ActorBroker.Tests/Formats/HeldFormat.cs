@@ -13,7 +13,7 @@ internal static class HeldFormat
     private static readonly string[] SkippedByHeldRelease =
     [
         "FileCheckpoint.content", "TableState.rewound-from", "TableState.erasures-applied-to", "TableState.last-erasures",
-        "TableState.deleted-since-ms", "TableState.rewrite-before", "TableState.replaced",
+        "TableState.deleted-since-ms", "TableState.rewrite-before", "TableState.replaced", "KeyHistory.unique", "KeyHistory.deletes",
     ];
 
     public static bool Includes(Type type) => !WrittenAfterFinalization.Contains(type.Name);

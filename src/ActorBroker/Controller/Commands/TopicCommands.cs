@@ -164,9 +164,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         var defaults = isForAll ? Settings.Defaults : Settings.Defaults.With(ProposedImage.TopicDefaults);
 
         // A tool that replaces all settings does not know those of cluster links. They are kept, so that the tool cannot end a link, or
-        // make a linked copy read-only again after it was made writable. Nor can it delete a key index, and its versions, by omission.
-        var replaced = topic.Configs.Keys.Where(
-            name => command.IsWhole && !LinkNames.IsSetting(name) && !(name == KeyNames.Index && KeySettings.IsIndexedIn(topic.Configs)));
+        // make a linked copy read-only again after it was made writable. Nor can it delete a key index, and its versions, by omission,
+        // or a table's progress, from which an erasure knows that it has to wait.
+        var replaced = topic.Configs.Keys.Where(name => command.IsWhole && name != TableNames.Offsets
+            && !LinkNames.IsSetting(name) && !(name == KeyNames.Index && KeySettings.IsIndexedIn(topic.Configs)));
         var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
             ?? defaults.Validate(configs) ?? ValidateForTopic(topic.OwnName, topic.Configs, configs)
             ?? WhyTooEarly(configs) ?? KeyIndexRules.ValidateChange(topic, command.IsWhole, Settings.NewId, ref configs)

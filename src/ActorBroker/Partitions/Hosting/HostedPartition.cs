@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Cluster.Trash;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Storage;
@@ -134,7 +135,9 @@ internal sealed class HostedPartition(
         }
         else if (State == HostedState.Passivated && Closed is { } log
             && (log.IsRetentionDue(Settings, nowMs) || log.IsCompactionDue(Settings, nowMs)
-                || log.IsTieringDue(Settings, holds.FirstUnread(name, topicId), nowMs)))
+                || log.IsTieringDue(
+                    Settings, Offset.Min(holds.FirstUnread(name, topicId), Settings.Table.FirstNeededVersion(topicId, name.Partition)),
+                    nowMs)))
         {
             Route.Tell(command, host);
         }

@@ -102,7 +102,7 @@ internal sealed class CompactionScheduler(PartitionLog log, PartitionContext par
     private CleaningRules RulesOf(TopicSettings topic, Offset tombstonesMax) => new(
         topic.DirtyRatioMin, topic.CompactionLagMin, topic.CompactionLagMax, topic.TombstoneRetention,
         Offset.Min(tombstonesMax, partition.FirstUncopied(topic)))
-    { DirtyEndMax = partition.UnreadBySinks };
+    { DirtyEndMax = partition.FirstUnreadVersion(topic) };
 
     /// <summary>Sets a timer for the next check, because a compaction lag or the tombstone retention can expire long before the node's next
     /// retention check.</summary>

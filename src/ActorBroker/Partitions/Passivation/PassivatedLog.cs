@@ -67,7 +67,7 @@ internal sealed record PassivatedLog(
         MayAwaitCompaction(topic) || (topic.IsCompacted && Uncompacted?.IsRollDue(topic, Bytes, nowMs) == true);
 
     /// <summary>Whether this leader has work in the object store, or might have.</summary>
-    /// <param name="unread">See <see cref="PartitionContext.UnreadBySinks"/>.</param>
+    /// <param name="unread">See <see cref="PartitionContext.FirstUnreadVersion"/>.</param>
     public bool IsTieringDue(TopicSettings topic, Offset unread, long nowMs) => Epoch != LeaderEpoch.None && Remote switch
     {
         { } any when any.HasGarbage || any.Sweep.IsDue(nowMs) => true,

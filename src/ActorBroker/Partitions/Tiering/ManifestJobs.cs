@@ -120,7 +120,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         {
             var pass = new RemoteCompaction(EditorOf(committed), actor.Topic, _resources, _clock)
             {
-                DirtyEndMax = (_unreadOfStep = actor.PartitionContext.UnreadBySinks).Value,
+                DirtyEndMax = (_unreadOfStep = actor.PartitionContext.FirstUnreadVersion(actor.Topic)).Value,
             };
             var (keptFrom, localCleanEnd) = (TombstonesKeptFrom.Value, LocalCleanEnd);
             _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom, localCleanEnd), cancel));
@@ -161,7 +161,7 @@ internal sealed class ManifestJobs(IPartitionView actor, Replica replica, Upload
         && root.Summary.IsCompactionDue(actor.Topic, keptFrom, DeletionMs, AwaitsSinks(root));
 
     /// <summary>Whether a pass would find no new segment that the sinks have read. It would leave compaction as due as before.</summary>
-    private bool AwaitsSinks(RemoteRoot root) => actor.PartitionContext.UnreadBySinks is var unread && unread < root.End
+    private bool AwaitsSinks(RemoteRoot root) => actor.PartitionContext.FirstUnreadVersion(actor.Topic) is var unread && unread < root.End
         && (unread.Value <= Math.Max(root.Summary.CleanedTo, root.Summary.Start) || unread == _unreadOfLastPass);
 
     private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
