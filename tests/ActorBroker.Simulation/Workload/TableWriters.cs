@@ -12,7 +12,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>An append table and a current-state table are written while nodes, workers and the object store fail.</summary>
+/// <summary>An append table and a current-state table are written, and keys are erased, while nodes, workers and the object store
+/// fail.</summary>
 /// <remarks>Their topics have the shortest retention. Each transaction also writes to a ledger topic, which shows the checker which records
 /// were committed.</remarks>
 internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
@@ -26,6 +27,7 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
     private const string Events = "events", State = "state", Ledger = "ledger";
     private const int PartitionCount = 2, KeyCount = 60;
     private readonly bool _tiersTables = seed % 2 == 0;
+    private readonly List<long> _acknowledged = [];
     private TableContext _reader = null!;
     private int _numbers;
     private int _machines;
@@ -56,7 +58,9 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
 
         store.Faults = MemoryObjectStore.RandomFaults(World.Random, TimeSpan.FromMilliseconds(200), 0.01, 0.01);
         var faults = new Faults(World, Network, Nodes, true, mayLoseFolder: false, () => Task.FromResult(0), _ => Task.CompletedTask);
-        await ProduceAsync(Task.WhenAll(faults.InjectAsync(TimeSpan.FromSeconds(40)), DisturbAsync(hosts)));
+        var disturbances = Task.WhenAll(faults.InjectAsync(TimeSpan.FromSeconds(40)), DisturbAsync(hosts));
+        var eraser = new TableEraser(World, Client.Admin.Keys(Events), store, Report);
+        await ProduceAsync(Task.WhenAll(disturbances, eraser.RunAsync(_acknowledged, disturbances)));
 
         // With the store down, the tables fall behind. Retention and compaction must not remove the records that they still need.
         store.Faults = (_, _) => new(TimeSpan.Zero, ObjectOutcome.Fails);
@@ -67,19 +71,19 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
         var ledger = (await ReadAsync(Ledger)).ConvertAll(record => long.Parse(record.Value, CultureInfo.InvariantCulture));
         _committed = ledger.Count;
         var latest = ledger.GroupBy(number => number % KeyCount, (_, versions) => versions.Last());
-        var events = await CheckAsync(catalog, topics[0], ledger.Where(number => !HasWrongType(number)));
+        var events = await CheckAsync(catalog, topics[0], ledger.Where(number => !IsUnreadable(number)).Except(eraser.Erased));
         await CheckAsync(catalog, topics[1], latest.Where(number => !IsDelete(number)));
         var letters = await ReadAsync($"{events.Name}-dead-letters");
         Compare(
-            "dead letters", ledger.Where(HasWrongType), letters.Select(each => long.TryParse(each.Value, out var number) ? number : -1));
+            "dead letters", ledger.Where(IsUnreadable), letters.Select(each => long.TryParse(each.Key, out var number) ? number : -1));
         if ((await TableTail.OffsetsAsync(Client.Admin, topics[0], OffsetSpec.Earliest, default)).Contains(0))
         {
             Report("retention has deleted nothing of what the table has");
         }
     }
 
-    /// <summary>Whether the record's value is a bare number, which does not fit the table and must become a dead letter.</summary>
-    private static bool HasWrongType(long number) => number % 11 == 0;
+    /// <summary>Whether the record is a change event that was cut off, which must become a dead letter.</summary>
+    private static bool IsUnreadable(long number) => number % 11 == 0;
 
     private static bool IsDelete(long number) => number % 7 < 2;
 
@@ -111,7 +115,9 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
                     var records = Enumerable.Range(0, 6).SelectMany(_ => RecordsOf(++_numbers));
                     await Task.WhenAll(records.Select(each => producer.SendAsync(each)));
                     await World.Pause(World.UpTo(TimeSpan.FromSeconds(1)));
-                    await (World.Random.Next(4) == 0 ? transaction.AbortAsync() : transaction.CommitAsync());
+                    var commits = World.Random.Next(4) != 0;
+                    await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
+                    if (commits && !IsUnreadable(_numbers)) _acknowledged.Add(_numbers);
                 }
             }
             catch (BrokerException outage)
@@ -125,7 +131,8 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
         static ProducerRecord<string, string>[] RecordsOf(int number) =>
         [
             new(Ledger, null, $"{number}"),
-            new(Events, $"{number}", HasWrongType(number) ? $"{number}" : $$"""{"n":{{number}}}"""),
+            IsUnreadable(number) ? new(Events, $"{number}", "{") { Headers = [new(ChangeColumns.Header, [])] }
+                : new(Events, $"{number}", $$"""{"n":{{number}}}"""),
             new(State, $"{number % KeyCount}", IsDelete(number) ? null : $$"""{"n":{{number}}}"""),
         ];
     }
