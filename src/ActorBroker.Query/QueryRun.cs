@@ -62,7 +62,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         var byTopic = names.ToLookup(name => TableLocator.TopicFor(string.Join('.', name), topics.Keys));
         foreach (var spellings in byTopic)
         {
-            if (spellings.Key is { } topic) engine.CreateViews(spellings, await ViewOfAsync(topics[topic]));
+            if (spellings.Key is { } topic) engine.CreateViews(spellings, await ViewOfAsync(engine, topics[topic]));
         }
 
         _ambiguous.Check(engine, sql);
@@ -86,7 +86,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             : ResultPrinter.ExportAsync(engine, sql, format, Path.Combine(scratch, "result"), context.Io, Ct));
     }
 
-    private async Task<string> ViewOfAsync(TopicDescription topic)
+    private async Task<string> ViewOfAsync(SqlEngine engine, TopicDescription topic)
     {
         var (stored, exactness) = (await source.FindAsync(topic, Ct), new Exactness(context, topic, _since));
         var cached = await _cache.UseAsync(topic, isDownloaded: stored is { Folder: null }, Ct);
@@ -109,7 +109,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         while (table.MayRepeatKeys || table.State.ConvertBefore > 0) await table.MergeAsync(Ct);
         if (stored is null) await context.Io.WarnAsync($"topic {topic.Name} has no table (table.enable): reading all that its log retains");
         if (table.AlarmOf(withLosses: false) is { } alarm) await context.Io.WarnAsync($"topic {topic.Name}: {TextTable.Printable(alarm)}");
-        return await ViewOfAsync(table, store);
+        return await ViewOfAsync(engine, table, store);
     }
 
     private async Task<TableWriter> CreateTableAsync(TopicDescription topic, OverlayStore store, Exactness exactness)
@@ -119,7 +119,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         return TableWriter.Create(new(store), options, context.Io.Clock);
     }
 
-    private async Task<string> ViewOfAsync(TableWriter table, OverlayStore store)
+    private async Task<string> ViewOfAsync(SqlEngine engine, TableWriter table, OverlayStore store)
     {
         var isHourly = table.Metadata.Layout.Partitioning == "hour";
         var first = _since?.ToUnixTimeSeconds() / (isHourly ? TimeSpan.SecondsPerHour : TimeSpan.SecondsPerDay);
@@ -130,6 +130,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
             local.AddRange(await Task.WhenAll(files.Select(async file => file with { Path = await store.PathOfUrlAsync(file.Path, Ct) })));
         }
 
-        return await TableView.OfAsync(_ambiguous.Resolve(table.Metadata.Topic, table.Columns, table.State), local, _since, Ct);
+        var columns = _ambiguous.Resolve(table.Metadata.Topic, table.Columns, table.State);
+        return UnknownValues.Guard(engine, await TableView.OfAsync(columns, local, _since, Ct), columns, table);
     }
 }

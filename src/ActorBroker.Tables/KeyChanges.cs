@@ -73,6 +73,9 @@ internal sealed class KeyChanges
     public IEnumerable<KeyDelete> CurrentDeletes => _latest.Where(each => each.Value.Row == Deleted && IsNewest(each.Key))
         .Select(each => new KeyDelete(each.Key, each.Value.TimestampMs));
 
+    public static CellError UnknownValue(string field) =>
+        new(field, null, "the update omits its unchanged value, which the table does not have");
+
     /// <summary>Decides between the partitions of each key. Call it once, after the last record.</summary>
     public void FindNewest()
     {
@@ -139,7 +142,7 @@ internal sealed class KeyChanges
             {
                 var isDropped = field.Columns is [_, ..] && !field.Columns.Any(rows.Root.Children.Contains);
                 if (isDropped || errors.Has(row, field.Name)) continue;
-                errors.Add(row, new(field.Name, null, "the update omits its unchanged value, which the table does not have"));
+                errors.Add(row, UnknownValue(field.Name));
             }
         }
     }

@@ -1,6 +1,8 @@
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.Query;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Connect.Tests.Catalogs;
 
@@ -55,6 +57,18 @@ public sealed class ExactQueryTests(SharedHarness shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task An_unreadable_change_event_can_be_queried_as_bytes()
+    {
+        await Harness.Client.Admin.CreateTopicAsync(new NewTopic("odd", 1, Configs: ConnectHarness.Settings("table.mode=append")));
+        await using var producer = Harness.Client.CreateProducer<string, string>();
+        await producer.SendAsync(new("odd", "1", "\0\0\0\0*data") { Headers = RowChange.PlainRow });
+
+        await FollowAsync((await QueryAsync("select count(*) from odd")).FailedWith(1), "table.format");
+
+        Assert.Equal("1", await LastLineAsync("select count(_value) from odd"));
+    }
+
+    [Fact]
     public async Task A_topic_whose_records_have_all_expired_is_refused_unless_it_has_events()
     {
         const string Sql = "select count(*) from expired";
@@ -66,6 +80,40 @@ public sealed class ExactQueryTests(SharedHarness shared) : IClassFixture<Shared
         Assert.Equal("0", await LastLineAsync(Sql, "--since", "1h"));
         await FollowAsync(refused, "table.mode=append");
         Assert.Equal("0", await LastLineAsync(Sql));
+    }
+
+    [Fact]
+    public async Task A_value_that_no_change_event_has_fails_only_the_queries_that_read_it()
+    {
+        const string Sql = "select count(doc) from toasted";
+        await Harness.ProduceAsync("toasted", Change(1, "\"doc\":\"large\""), Change(2, "\"_unchanged\":[\"doc\"]"));
+
+        var refused = await QueryAsync(Sql);
+
+        Assert.Equal((1, 0), (refused.ExitCode, refused.Output.Length));
+        Assert.Contains("add WHERE _errors IS NULL", refused.Error, StringComparison.Ordinal);
+        Assert.Equal("1", await LastLineAsync($"{Sql} WHERE _errors IS NULL"));
+        Assert.Equal("large", await LastLineAsync("select doc from toasted where id = 1"));
+        Assert.Equal("2,3", await LastLineAsync("select count(*), sum(id) from toasted"));
+        await Harness.ProduceAsync("toasted", Change(2, "\"doc\":\"again\""));
+        Assert.Equal("2", await LastLineAsync(Sql));
+
+        static (string?, string?) Change(int id, string field) =>
+            ($"{id}", $$"""{"op":"u","source":{"lsn":1},"after":{"id":{{id}},{{field}} } }""");
+    }
+
+    [SkippableFact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task An_erasure_empties_the_cache_of_its_topic()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Only there does a variable move the default cache.");
+        await Harness.ProduceAsync("people", ("ann", """{"n":1}"""));
+        var name = TableLocator.FolderOf("people", Guid.NewGuid()) + "a.parquet";
+        var copy = await new FileCache(_cache.Path, TimeProvider.System).GetAsync(name, (_, _, _, _) => Task.FromResult(1), default);
+
+        await RunToolAsync(("XDG_DATA_HOME", _cache.Path), "erase", "people", "ann");
+
+        Assert.False(File.Exists(copy));
     }
 
     [Fact]
@@ -88,17 +136,25 @@ public sealed class ExactQueryTests(SharedHarness shared) : IClassFixture<Shared
             await producer.SendAsync(new("zoned", null, $$"""{"n":{{hour}}}""") { Timestamp = new(2024, 5, 1, hour, 0, 0, default) });
         }
 
-        var tests = new DirectoryInfo(AppContext.BaseDirectory);
-        var tool = Path.Combine(tests.FullName, "..", "..", "ActorBroker.Query", tests.Name, "ActorBroker.Cli.dll");
         var queried = await RunAsync("query", "select n from zoned", "--since", "2024-05-01T12:00", "--json", "--cache", _cache.Path);
         var consumed = await RunAsync("consume", "zoned", "--timestamp", "2024-05-01T12:00");
 
         Assert.All([queried, consumed], rows => Assert.Equal(["""{"n":12}"""], rows));
 
-        async Task<IEnumerable<string>> RunAsync(params string[] words) => (await ChildProcess.RunAsync(
+        async Task<IEnumerable<string>> RunAsync(params string[] words) => (await RunToolAsync(("TZ", "America/New_York"), words))
+            .ReplaceLineEndings("\n").Split('\n').Where(line => line.StartsWith('{'));
+    }
+
+    /// <summary>Runs the main tool in a process of its own, from the directory that also has the engine.</summary>
+    private async Task<string> RunToolAsync((string Name, string Value) variable, params string[] words)
+    {
+        var tests = new DirectoryInfo(AppContext.BaseDirectory);
+        var tool = Path.Combine(tests.FullName, "..", "..", "ActorBroker.Query", tests.Name, "ActorBroker.Cli.dll");
+        var (exitCode, output) = await ChildProcess.RunAsync(
             "dotnet", [tool, .. words, "-b", Harness.Node.Bootstrap], ConnectHarness.TimeLimit,
-            new Dictionary<string, string> { ["TZ"] = "America/New_York" }))
-            .Output.ReplaceLineEndings("\n").Split('\n').Where(line => line.StartsWith('{'));
+            new Dictionary<string, string> { [variable.Name] = variable.Value });
+        Assert.True(exitCode == 0, output);
+        return output;
     }
 
     private async Task FollowAsync(CliRun refused, string part)
