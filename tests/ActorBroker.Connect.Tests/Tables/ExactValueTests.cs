@@ -47,6 +47,27 @@ public sealed class ExactValueTests
             await _table.RowsAsync("small", "large", "_extra"));
     }
 
+    [Theory]
+    [InlineData("""{"a":1,"b":0.30000000000000004,"c":"\u00e9","d":null}""", """{"c":[1],"b":NaN,"a":2.0}"""), InlineData("text", "[1]")]
+    public async Task A_record_allocates_only_its_share_of_the_batch(string first, string second)
+    {
+        const int Count = 2000, ObjectBytesMin = 24;
+        using var table = await _table.OpenAsync();
+        var (batch, one, other) = (table.NewBatch(), TableDriver.Record("k", first), TableDriver.Record("k", second));
+        await AddAsync();
+        var (before, stored) = (GC.GetAllocatedBytesForCurrentThread(), batch.Rows.Bytes);
+
+        await AddAsync();
+
+        var beyondRows = GC.GetAllocatedBytesForCurrentThread() - before - (batch.Rows.Bytes - stored);
+        Assert.True(beyondRows / Count < ObjectBytesMin, $"{beyondRows / Count} bytes for each record");
+
+        async Task AddAsync()
+        {
+            for (var i = 0; i < Count; i++) await batch.AddAsync(i % 2 == 0 ? one : other, _table.Codecs, default);
+        }
+    }
+
     [Fact]
     public async Task Schema_with_too_many_fields_has_the_further_ones_as_JSON()
     {
