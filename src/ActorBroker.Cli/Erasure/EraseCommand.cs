@@ -152,7 +152,6 @@ internal sealed class EraseCommand
         var committed = erasures.SelectMany(erasure => erasure.Committed).ToList();
         var (waiting, waits) = (new Waiting(context.Io), context.Get(_wait) || await HasRemovedSegmentsAsync(context, erasures));
         if (waits) await Task.WhenAll(committed.Select(each => each.WaitAsync(waiting, context.Cancellation)));
-        searches.ForEach(search => QueryCache.Forget(search.Target.Name));
 
         foreach (var erasure in erasures.Where(each => each.Committed.Count > 0))
         {

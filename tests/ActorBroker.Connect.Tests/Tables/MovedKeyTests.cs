@@ -36,7 +36,7 @@ public sealed class MovedKeyTests : IDisposable
             if (random.Next(40) == 0) await CommitSomeAsync();
         }
 
-        while (log.Any(partition => partition.Count > 0)) await CommitSomeAsync();
+        for (var unread = 1; unread > 0; unread = log.Sum(partition => partition.Count)) await CommitSomeAsync();
 
         var expected = model.Where(each => each.Value is not null).Select(each => $"{each.Key}|{each.Value}");
         Assert.Equal(expected.Order(), (await table.RowsAsync("_key", "n")).Order());
