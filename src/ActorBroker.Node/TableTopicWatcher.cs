@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Cluster;
+using ActorBroker.Objects;
 using ActorBroker.Tables;
 using ActorBroker.Topics;
 using Akka.Event;
@@ -20,7 +21,7 @@ internal static class TableTopicWatcher
     public static async Task RunAsync(BrokerNode node, InternalClient client, string group, CancellationToken ct)
     {
         var (seen, lastProblem) = ((ClusterImage?)null, "");
-        HashSet<(string, Guid)> enabled = [], ensured = [];
+        HashSet<(string, Guid)> enabled = [], ensured = [], disabled = [], examined = [];
         for (var polls = 1L; ; polls++)
         {
             await Task.Delay(Poll, TimeProvider.System, ct).ConfigureAwait(false);
@@ -28,6 +29,8 @@ internal static class TableTopicWatcher
             {
                 seen = image;
                 enabled = [.. image.TopicsById.Values.Where(t => TableSettings.IsEnabledIn(t.Configs)).Select(t => (t.Name, t.Id))];
+                disabled = [.. image.TopicsById.Values.Where(t => t.Configs.ContainsKey(TableNames.Offsets)).Select(t => (t.Name, t.Id))
+                    .Except(enabled)];
             }
 
             try
@@ -37,7 +40,13 @@ internal static class TableTopicWatcher
                     await EnsureAsync(client, group, enabled, ct).ConfigureAwait(false);
                 }
 
-                (ensured, lastProblem) = (enabled, "");
+                ensured = enabled;
+                if (await RestoredAmongAsync(node, disabled.Except(examined), ct).ConfigureAwait(false) is { Count: > 0 } restored)
+                {
+                    await EnsureAsync(client, group, restored, ct).ConfigureAwait(false);
+                }
+
+                (examined, lastProblem) = (disabled, "");
             }
             catch (Exception cause) when (!ct.IsCancellationRequested)
             {
@@ -45,6 +54,20 @@ internal static class TableTopicWatcher
                 lastProblem = cause.Message;
             }
         }
+    }
+
+    /// <summary>A disabled table needs a connector too once it is restored, because readers find a table by its connector.</summary>
+    private static async Task<HashSet<(string, Guid)>> RestoredAmongAsync(
+        BrokerNode node, IEnumerable<(string, Guid)> topics, CancellationToken ct)
+    {
+        HashSet<(string, Guid)> restored = [];
+        foreach (var (name, id) in topics)
+        {
+            var stored = new StoredTables(node.Bucket.Store, TableNames.ConnectorOf(name, id));
+            if (await stored.ReadRestoresAsync(ct).ConfigureAwait(false) is not []) restored.Add((name, id));
+        }
+
+        return restored;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -23,17 +23,20 @@ internal sealed record FoundTable(string[] Versions, JsonNode Metadata)
 /// <summary>The objects from which an Iceberg table is continued when its connector's offsets, or its metadata file, are lost.</summary>
 /// <remarks><code>
 /// tables/CONNECTOR/TABLE/data, metadata    a table; each reset of the connector's offsets starts another
-/// tables/CONNECTOR/restores                exists from a cluster's restore until the table has been continued
+/// tables/CONNECTOR/restores                exists from a restore until the table has been continued
 /// tables/CONNECTOR/metadata-copy           with an external catalog, whose engines may delete the original as an orphan
 /// </code></remarks>
 internal sealed class StoredTables(IObjectStore store, string connector)
 {
-    public const string Root = "tables";
+    public const string Root = "tables", Restores = "restores";
     private const int MetadataBytesMax = 1 << 26, VersionDigits = 10;
 
-    private string RestoresName => $"{Root}/{connector}/restores";
+    private string RestoresName => $"{Root}/{connector}/{Restores}";
 
     private string CopyName => $"{Root}/{connector}/metadata-copy";
+
+    /// <summary>The content of <see cref="Restores"/> for a table that is new in its store.</summary>
+    public static byte[] Encode(TableRestore restore) => CheckedObjects.Encode([restore], StoredTablesJson.Default.TableRestoreArray);
 
     /// <returns>The restores that the table's writer may not have seen, oldest first.</returns>
     public async Task<TableRestore[]> ReadRestoresAsync(CancellationToken ct) =>

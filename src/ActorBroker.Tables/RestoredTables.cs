@@ -4,18 +4,18 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Tables;
 
-/// <summary>Continues a table after <c>cluster restore</c>, which has lost the connector's offsets and with them the table's URL.</summary>
+/// <summary>Continues a table after <c>restore</c> or <c>cluster restore</c>, when the connector has no offsets, and so no URL of the
+/// table. Also continues one that has moved with its object store.</summary>
 internal static class RestoredTables
 {
     /// <returns>The newest version that has all its files, rewound to the restored topic; null if there is none.</returns>
     public static async Task<TableWriter?> OpenAsync(
-        TableContext tableContext, StoredTables stored, TableRestore[] restores, TimeProvider clock, CancellationToken ct)
+        TableContext tableContext, StoredTables stored, TableRestore[] restores, TableOptions options, TimeProvider clock,
+        CancellationToken ct)
     {
-        var found = await stored.FindNewestAsync(ct);
-        var root = tableContext.Store.RootOf(found?.Location) ?? tableContext.Store.Location;
-        foreach (var name in found?.Versions ?? [])
+        foreach (var name in (await stored.FindNewestAsync(ct))?.Versions ?? [])
         {
-            if (await OpenIfCompleteAsync(tableContext, $"{root}/{name}", clock, ct) is not { } table) continue;
+            if (await OpenIfCompleteAsync(tableContext, name, options, clock, ct) is not { } table) continue;
 
             // Beyond a partition's restored end, new records reuse offsets that the table has already read, so it must read them again.
             var offsets = table.Offsets;
@@ -33,17 +33,32 @@ internal static class RestoredTables
         return null;
     }
 
+    /// <param name="url">Of the committed version.</param>
+    /// <returns>Null unless the URL is outside the store, and the store has a complete copy of that version.</returns>
+    public static async Task<TableWriter?> OpenIfMovedAsync(
+        TableContext tableContext, string url, TableOptions options, TimeProvider clock, CancellationToken ct)
+    {
+        var folder = TableFolder.ParentOf(TableNames.ConnectorOf(options.Topic, options.TopicId));
+        return tableContext.Store.NameOf(url) is null && url.LastIndexOf($"/{folder}/", StringComparison.Ordinal) is >= 0 and var at
+            ? await OpenIfCompleteAsync(tableContext, url[(at + 1)..], options, clock, ct)
+            : null;
+    }
+
     /// <summary>Returns null if a file of the version is missing or damaged. Cleanup may have deleted some files of a version that was
     /// never committed.</summary>
     private static async Task<TableWriter?> OpenIfCompleteAsync(
-        TableContext tableContext, string url, TimeProvider clock, CancellationToken ct)
+        TableContext tableContext, string name, TableOptions options, TimeProvider clock, CancellationToken ct)
     {
         try
         {
+            var url = await TableRelocation.AdoptAsync(tableContext, name, options, clock, ct);
             var table = await TableWriter.OpenAsync(tableContext, url, clock, ct);
             var present = await table.Folder.ListAsync(ct).ToHashSetAsync(cancellationToken: ct);
             if (table.Files.All(file => present.Contains(file.Path))) return table;
             table.Dispose();
+
+            // As the newest metadata file, an incomplete version from the relocation would be taken for the table.
+            if (tableContext.Store.NameOf(url) != name) await table.Folder.DeleteAsync([url], ct);
             return null;
         }
         catch (Exception cause)

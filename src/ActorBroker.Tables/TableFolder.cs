@@ -49,6 +49,6 @@ internal sealed class TableFolder(IObjectStore store, string location, Guid writ
 
     private string NameOf(string url) => store.NameOf(url)
         ?? throw new ConnectorException($"the table is at {location}, but this worker's object store is {store.EngineLocation}. Iceberg's "
-            + "paths are absolute: restore broker.object-store.url, or start a new table with "
+            + "paths are absolute: copy all its files there, restore broker.object-store.url, or start a new table with "
             + Connect.Running.KnownLosses.ResetCommand(location.Split('/')[^2]));
 }

@@ -17,7 +17,8 @@ internal sealed class TableMetadata(JsonNode json)
 
     /// <summary>In each snapshot's summary: the next offset of each partition, comma-separated.</summary>
     public const string OffsetsProperty = "actorbroker.offsets";
-    private const string TopicProperty = "actorbroker.topic", TopicIdProperty = "actorbroker.topic-id", ModeProperty = "actorbroker.mode",
+    public const string TopicProperty = "actorbroker.topic", TopicIdProperty = "actorbroker.topic-id";
+    private const string ModeProperty = "actorbroker.mode",
         FormatProperty = "actorbroker.format", ColumnsProperty = "actorbroker.columns", StateProperty = "actorbroker.state";
 
     /// <summary>A suffix for the stored mode that locks out releases before 1.3: they fail at an unknown mode, and quote it in their error.

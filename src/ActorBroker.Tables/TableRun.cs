@@ -205,11 +205,13 @@ internal sealed class TableRun(
         var restores = await _stored.ReadRestoresAsync(ct);
         if (log.State[TableWriterState.Metadata] is { } url)
         {
-            _table = await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
+            _table = await RestoredTables.OpenIfMovedAsync(tableContext, url, options, context.Clock, ct);
+            if (_table is not null) await CommitAsync(_table, options, null, ct);
+            _table ??= await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
         }
         else if (restores is not [])
         {
-            if ((_table = await RestoredTables.OpenAsync(tableContext, _stored, restores, context.Clock, ct)) is null)
+            if ((_table = await RestoredTables.OpenAsync(tableContext, _stored, restores, options, context.Clock, ct)) is null)
             {
                 _table = TableWriter.Create(tableContext, options, context.Clock);
                 Raise(_table.State, "restored", "the table was built anew after the restore, because no version of the old one in "

@@ -52,11 +52,6 @@ internal sealed class TableRestorePlanner(IObjectStore store, string clusterId, 
             $"{store.RootOf(location) ?? store.Location}/{versions[0]}",
             NumberOf(summary, "total-records") - NumberOf(summary, "total-position-deletes"), false, null);
         if (topic is null) return table with { Note = "its topic had been deleted" };
-        if (store.RootOf(location) is null)
-        {
-            return table with { Note = $"it was written at {location}, and Iceberg's paths are absolute. A new table is built" };
-        }
-
         long[] ends = [.. Enumerable.Range(0, topic.Partitions).Select(partition => endOf(topic.Id, partition) ?? -1)];
         await stored.AddRestoreAsync(new(clusterId, ends), ct);
         var offsets = TableNames.ParseOffsets((string?)summary?["actorbroker.offsets"]);
@@ -65,7 +60,7 @@ internal sealed class TableRestorePlanner(IObjectStore store, string clusterId, 
         var isEnabled = TableSettings.IsEnabledIn(topic.Configs.ToImmutableDictionary());
         string?[] notes =
         [
-            isEnabled ? null : $"the catalog serves it once {TableNames.Enable}=true",
+            isEnabled ? null : $"it takes new records once {TableNames.Enable}=true",
             ahead == 0 ? null : $"it is {ahead} offsets ahead of the restored topic. It keeps those rows and adds every new record, "
                 + "so _offset values repeat, and a record that is produced again is added again",
         ];

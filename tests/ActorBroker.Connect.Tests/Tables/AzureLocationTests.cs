@@ -44,7 +44,8 @@ public sealed class AzureLocationTests : IDisposable
         Assert.Equal(["1", "2"], await table.RowsAsync());
         Assert.DoesNotContain(_store.NameOf(first.Url!), _store.Objects.Keys);
         var stored = new StoredTables(_store, _store.NameOf(table.Url!)!.Split('/')[1]);
-        using var restored = await RestoredTables.OpenAsync(table.TableContext, stored, [new("old", [])], TimeProvider.System, default);
+        using var restored = await RestoredTables.OpenAsync(
+            table.TableContext, stored, [new("old", [])], new("items", Guid.Empty, new()), TimeProvider.System, default);
         Assert.Equal(table.Url, restored!.Version!.MetadataUrl);
         Assert.All(restored.Files, file => Assert.StartsWith($"{root}/tables/", file.Path, StringComparison.Ordinal));
     }

@@ -69,7 +69,9 @@ public sealed class TableSurvivalTests
 
         async Task<string> RestoreAsync(params TableRestore[] restores)
         {
-            using var table = (await RestoredTables.OpenAsync(driver.TableContext, stored, restores, TimeProvider.System, default))!;
+            var options = new TableOptions("items", Guid.Empty, new());
+            using var table = (await RestoredTables.OpenAsync(
+                driver.TableContext, stored, restores, options, TimeProvider.System, default))!;
             driver.Url = (await table.PrepareAsync(driver.Retention, default)).MetadataUrl;
             return string.Join(',', table.Offsets);
         }
@@ -161,6 +163,31 @@ public sealed class TableSurvivalTests
             await harness.RunAsync(node, refused.Error.Split('`')[1]["actorbroker ".Length..]);
             await client.AwaitEntryAsync("plain", "rows", "3");
         });
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Table_keeps_its_history_in_a_copy_of_its_object_store(bool isEnabled)
+    {
+        using var folder = new TemporaryFolder();
+        using FolderObjectStore before = new(Path.Combine(folder.Path, "a")), after = new(Path.Combine(folder.Path, "b"));
+        await using var harness = await ConnectHarness.StartAsync(options => TableConnector.AddTo(options, new(before)));
+        var topic = await harness.CreateTableTopicAsync("orders", 1);
+        await harness.ProduceAsync("orders", (null, """{"n":0}"""), (null, """{"n":1}"""));
+        await TableConnector.EnsureAsync(harness.Catalog, [(topic.Name, topic.Id)], default);
+        await harness.AwaitEntryAsync("orders", "offsets", "2");
+        await harness.Client.Admin.DeleteRecordsAsync(new("orders", 0), new(2));
+        await harness.StopWorkerAsync();
+        await harness.Client.Admin.AlterConfigsAsync("orders", ConnectHarness.Settings($"table.enable={isEnabled}"));
+
+        Directory.Move(Path.Combine(folder.Path, "a"), Path.Combine(folder.Path, "b"));
+        await using var worker = ConnectWorker.Start(harness.System, TableConnector.AddTo(new(), new(after)));
+
+        var entries = await Eventually.GetAsync(
+            () => harness.AwaitEntryAsync("orders", "offsets", "2"), each => after.NameOf(each["metadata"]) is not null,
+            ConnectHarness.TimeLimit);
+        Assert.Equal(["0", "1"], await new TableDriver(after) { Url = entries["metadata"] }.RowsAsync());
     }
 
     private static string Lines(int first, int count) => string.Concat(Enumerable.Range(first, count).Select(n => $"{{\"n\":{n}}}\n"));
