@@ -108,6 +108,9 @@ public enum ApiKey : short
     PurgeTrashEntry = 19010,
     UndeleteTopic = 19011,
     AcceptAlarm = 19012,
+    DescribeTable = 19013,
+    ReadTableFile = 19014,
+    WriteTableFile = 19015,
 
     /// <summary>The first of the peer RPC keys, which are used only between nodes and are not advertised to clients.</summary>
     PeerHello = 30001,

@@ -131,6 +131,9 @@ internal sealed class RequestTable
         new PurgeTrashEntryHandler(),
         new UndeleteTopicHandler(),
         new AcceptAlarmHandler(),
+        new DescribeTableHandler(),
+        new ReadTableFileHandler(),
+        new WriteTableFileHandler(),
     ];
 
     /// <summary>A copy of the table in which every client handler is wrapped.</summary>

@@ -14,9 +14,12 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>A node of the previous release would keep a record that is erased by its offset, and take zeros for versions.</summary>
     public static readonly ClusterFeature UnindexedErasures = new("erasing without a key index or by a field");
 
+    /// <summary>A worker of the previous release cannot open a table that was written at another location, and builds a new one.</summary>
+    public static readonly ClusterFeature RestoredTables = new("restoring tables");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

@@ -28,9 +28,15 @@ internal static class ExtensionSeeds
         new AcceptAlarmRequest { EntryId = Entry, Topic = Topic },
     ];
 
-    public static IEnumerable<FuzzSeed> All => Requests.SelectMany(request => new FuzzSeed[]
-    {
-        new($"extension-{request.Api}", KafkaClient.Frame(request)),
-        new($"wrapped-{request.Api}", KafkaClient.Frame(PreviousReleaseRequests.Wrap(request)!)),
-    });
+    /// <summary>The previous release does not have these.</summary>
+    private static readonly IRequest[] Unwrapped =
+    [
+        new DescribeTableRequest { Topic = Topic, TopicId = Id },
+        new ReadTableFileRequest { Topic = Topic, TopicId = Id, Name = $"{Id:N}/data/0.parquet", Position = 1, Length = 100 },
+        new WriteTableFileRequest { Topic = Topic, TopicId = Id, Name = $"{Id:N}/data/0.parquet", IsLast = true, Content = new byte[9] },
+    ];
+
+    public static IEnumerable<FuzzSeed> All => Requests.Concat(Unwrapped)
+        .Select(request => new FuzzSeed($"extension-{request.Api}", KafkaClient.Frame(request)))
+        .Concat(Requests.Select(each => new FuzzSeed($"wrapped-{each.Api}", KafkaClient.Frame(PreviousReleaseRequests.Wrap(each)!))));
 }

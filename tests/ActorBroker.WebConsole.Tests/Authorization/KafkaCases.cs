@@ -162,6 +162,9 @@ internal static class KafkaCases
         new(new UnregisterBrokerRequest { BrokerId = 9, MayLoseData = true }, 0, new Needs("Alter Cluster")),
         new(new DescribeUserScramCredentialsRequest { IncludeVerifiers = true }, 0, new Needs("Alter Cluster"), "Verifier"),
         new(new AlterUserScramCredentialsRequest { Upsertions = [new() { Name = "u", Verifier = "v" }] }, 0, new Needs("Alter Cluster")),
+        new(new DescribeTableRequest { Topic = "t" }, 0, new Needs("Read Topic t")),
+        new(new ReadTableFileRequest { Topic = "t" }, 0, new Needs("Read Topic t")),
+        new(new WriteTableFileRequest { Topic = "t" }, 0, new Needs("Alter Cluster")),
     ];
 
     /// <summary>Each with the field of the DescribeCluster response that it has in the previous release.</summary>

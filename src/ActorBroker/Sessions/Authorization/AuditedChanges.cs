@@ -63,6 +63,7 @@ internal static class AuditedChanges
         UndeleteTopicRequest body =>
             [$"{Truncate(body.Topic)}: undelete trash entry {Truncate(body.EntryId)}{(body.AcceptsLoss ? ", also if data is lost" : "")}"],
         AcceptAlarmRequest body => [$"{Truncate(body.Topic)}: accept alarm {Truncate(body.EntryId)}"],
+        WriteTableFileRequest { IsLast: true } body => [$"{Truncate(body.Topic)}: restore table file {Truncate(body.Name)}"],
         UpdateFeaturesRequest { ValidateOnly: false } body =>
             body.FeatureUpdates.Select(update => $"finalize {Truncate(update.Feature)} = {update.MaxVersionLevel}"),
         UnregisterBrokerRequest body => [$"node {body.BrokerId}{(body.MayLoseData ? ", also if data is lost" : "")}"],

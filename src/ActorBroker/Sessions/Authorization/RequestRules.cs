@@ -196,6 +196,11 @@ internal static class RequestRules
             .ForEntireRequest(body => OnTrashEntry(Create, body.Topic, orOnCluster: true))
             .ForEntireRequest(body => OnTrashEntry(Read, body.Topic)),
         OnCluster<AcceptAlarmRequest>(ApiKey.AcceptAlarm, Alter),
+        new RequestRule<DescribeTableRequest>(ApiKey.DescribeTable).ForEntireRequest(body => new(Read, Topic, body.Topic)),
+        new RequestRule<ReadTableFileRequest>(ApiKey.ReadTableFile).ForEntireRequest(body => new(Read, Topic, body.Topic)),
+
+        // A table's writer trusts the paths in its files, so a client that writes them can reach the files of other tables.
+        OnCluster<WriteTableFileRequest>(ApiKey.WriteTableFile, Alter),
     ];
 
     private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey =
