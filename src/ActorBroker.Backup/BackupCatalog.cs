@@ -7,8 +7,9 @@ namespace ActorBroker.Backup;
 /// <summary>What is in a backup: the content of <c>backup.json</c>. See <see cref="BackupFolder"/>.</summary>
 internal sealed class BackupCatalog
 {
-    /// <summary>Since format 2, a partition can have been recopied: see <see cref="BackedUpPartition.Copies"/>.</summary>
-    public const int CurrentFormat = 2;
+    /// <summary>Since format 2, a partition can have been recopied: see <see cref="BackedUpPartition.Copies"/>. Format 3 has tables, share
+    /// groups or erasures.</summary>
+    public const int CurrentFormat = 3;
 
     private const int NamesLengthMax = 300;
 
@@ -29,6 +30,14 @@ internal sealed class BackupCatalog
     public List<BackedUpTopic> Topics { get; init; } = [];
 
     public List<BackedUpGroup> Groups { get; set; } = [];
+
+    /// <summary>What the last run has left out because its user lacked a permission, unless that user asked for it.</summary>
+    public List<string> Omitted { get; set; } = [];
+
+    /// <summary>The oldest format that has all of the content, so that the previous release can go on with a backup that it
+    /// understands.</summary>
+    public int NeededFormat() => Groups.Exists(group => group.IsShare)
+        || Topics.Exists(topic => topic.Table is not null || topic.Partitions.Exists(partition => partition.Erasures.Count > 0)) ? 3 : 2;
 
     /// <summary>Why <see cref="Ended"/> is null, as a phrase that completes the sentence "a run …".</summary>
     public string WhyUnfinished() =>
@@ -73,6 +82,12 @@ internal sealed class BackedUpTopic
     /// <summary>When a backup found the topic deleted; null if it existed at the last backup.</summary>
     public DateTimeOffset? Gone { get; set; }
 
+    /// <summary>Null if the topic has no table, if it was left out, and in older backups.</summary>
+    public BackedUpTable? Table { get; set; }
+
+    /// <summary>The files of a newer version of the table, whose backup is not complete yet.</summary>
+    public List<BackedUpTableFile>? NextTableFiles { get; set; }
+
     /// <summary>Indexed by partition number.</summary>
     public List<BackedUpPartition> Partitions { get; init; } = [];
 
@@ -96,6 +111,13 @@ internal sealed class BackedUpPartition
     /// <summary>Oldest first.</summary>
     public List<BackedUpFile> Files { get; init; } = [];
 
+    /// <summary>The erasure batches, oldest first. See <see cref="StoredErasures"/>.</summary>
+    public List<byte[]> Erasures { get; set; } = [];
+
+    /// <summary>The offset up to which <see cref="Erasures"/> is complete. It is before <see cref="End"/> after a backup that was killed,
+    /// and null in older backups.</summary>
+    public long? ErasuresEnd { get; set; }
+
     [JsonIgnore]
     public long Records => Files.Sum(file => file.Records);
 
@@ -103,8 +125,15 @@ internal sealed class BackedUpPartition
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>A deep copy, which can be changed while the catalog is being saved.</summary>
-    public BackedUpPartition Copy() =>
-        new() { End = End, Copies = Copies, IsCompacted = IsCompacted, Files = [.. Files.Select(file => file with { })] };
+    public BackedUpPartition Copy() => new()
+    {
+        End = End,
+        Copies = Copies,
+        IsCompacted = IsCompacted,
+        Files = [.. Files.Select(file => file with { })],
+        Erasures = [.. Erasures],
+        ErasuresEnd = ErasuresEnd,
+    };
 }
 
 /// <summary>Describes the first <see cref="Bytes"/> bytes of a file of batches.</summary>
@@ -140,7 +169,11 @@ internal sealed record BackedUpFile
 }
 
 /// <summary>A consumer group's committed offsets, by topic folder and partition.</summary>
-internal sealed record BackedUpGroup(string Name, SortedDictionary<string, SortedDictionary<int, BackedUpOffset>> Positions);
+internal sealed record BackedUpGroup(string Name, SortedDictionary<string, SortedDictionary<int, BackedUpOffset>> Positions)
+{
+    /// <summary>The offsets are a share group's first unfinished ones.</summary>
+    public bool IsShare { get; init; }
+}
 
 /// <param name="Offset">The offset in the source cluster.</param>
 /// <param name="Metadata">The metadata committed with the offset.</param>
@@ -151,4 +184,5 @@ internal sealed record BackedUpOffset(long Offset, string Metadata);
 [JsonSerializable(typeof(BackupCatalog))]
 [JsonSerializable(typeof(RestoreState))]
 [JsonSerializable(typeof(SecurityBackup))]
+[JsonSerializable(typeof(SettingsBackup))]
 internal sealed partial class BackupJson : JsonSerializerContext;

@@ -10,6 +10,8 @@ namespace ActorBroker.Backup;
 /// topics/orders@1/0/00000000000000000000.log      record batches of partition 0 of the first topic named orders
 /// topics/orders@1/0/00000000000005242880.log      the batches from source offset 5242880 on
 /// topics/stock@1/0@7/00000000000000000000.log     the seventh copy of a compacted partition; it replaces the older ones
+/// topics/orders@1/table/TABLE/{data,metadata}     the files of the current version of the topic's Iceberg table, unchanged
+/// security.json, settings.json                    users, ACLs and quotas; topic defaults and the settings of groups
 /// restore-CLUSTER.json                            the progress of a restore into that cluster
 /// in-use                                          the lock of the command that uses the folder
 /// </code>
@@ -39,7 +41,7 @@ internal sealed class BackupFolder : IDisposable
         store is null ? new DiskPath(place) : new BackupBucket(store, clock).Open();
 
     /// <summary>Opens the folder for writing, under an exclusive lock.</summary>
-    /// <param name="mayBeNew">Creates the folder if it does not exist.</param>
+    /// <param name="mayBeNew">Creates the folder if it does not exist, and otherwise restricts it to its owner.</param>
     /// <exception cref="BackupException">The folder is not writable, is locked by another command, or is not a backup.</exception>
     public static BackupFolder Claim(BackupPath path, bool mayBeNew)
     {
@@ -59,6 +61,7 @@ internal sealed class BackupFolder : IDisposable
 
         try
         {
+            if (mayBeNew) RestrictToOwner(path);
             return new BackupFolder(path, ReadCatalog(path), folderLock);
         }
         catch
@@ -88,7 +91,11 @@ internal sealed class BackupFolder : IDisposable
         Root / $"restore-{string.Concat(cluster.Select(each => char.IsAsciiLetterOrDigit(each) || each == '-' ? each : '_'))}.json";
 
     /// <summary>Writes the catalog. The data that it describes must already be durable.</summary>
-    public void Save() => CheckedJson.Write(Root / CatalogName, Catalog!, BackupJson.Default.BackupCatalog);
+    public void Save()
+    {
+        Catalog!.Format = Catalog.NeededFormat();
+        CheckedJson.Write(Root / CatalogName, Catalog, BackupJson.Default.BackupCatalog);
+    }
 
     /// <summary>Deletes copies of partitions that the catalog does not name: a backup was killed before it had finished or replaced
     /// them.</summary>
@@ -118,7 +125,7 @@ internal sealed class BackupFolder : IDisposable
         {
             if (path is DiskPath disk)
             {
-                Directory.CreateDirectory(disk.Text);
+                OwnerOnly.CreateFolder(disk.Text);
             }
 
             string[] names = [.. path.Children().Select(entry => entry.Name)];
@@ -131,6 +138,25 @@ internal sealed class BackupFolder : IDisposable
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new BackupException($"folder '{path}' cannot be written ({cause.Message}): name another one", cause);
+        }
+    }
+
+    /// <summary>The user may have made the folder, and earlier releases followed the umask.</summary>
+    private static void RestrictToOwner(BackupPath path)
+    {
+        var folder = path switch
+        {
+            DiskPath disk => disk.Text,
+            BucketPath bucket => new ObjectStoreOptions(bucket.Bucket.Store.Location).Folder,
+        };
+        try
+        {
+            if (folder is not null) OwnerOnly.Restrict(new DirectoryInfo(folder));
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupException($"folder '{path}' cannot be restricted to its owner ({cause.Message}): run the command as the user "
+                + "who owns it and its files, or name a new folder", cause);
         }
     }
 

@@ -16,6 +16,7 @@ internal sealed class BackupRun(
     /// <summary>Small, because a file is the unit of pruning and of recopying after damage.</summary>
     public const long FileBytes = 256 * ByteSizes.MiB;
 
+    private const string InternalBatches = "any delayed records, key versions and erasures (DescribeConfigs on the cluster)";
     private const int ReadBytes = 4 * ByteSizes.MiB;
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(10);
 
@@ -23,15 +24,35 @@ internal sealed class BackupRun(
     /// once.</summary>
     private static readonly TimeSpan NewLeaderTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Each round copies only what is new, so it takes a retention of moments to overtake the copy of a table again.</summary>
+    private const int RoundsMax = 5;
+
     private readonly Lock _gate = new();
 
     /// <summary>The folders of partition copies that a newer full copy has replaced. The stored catalog refers to them until it is saved
     /// again.</summary>
     private readonly List<BackupPath> _replaced = [];
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _denied = new(StringComparer.Ordinal);
+
+    /// <summary>The ranges that the cluster has deleted before they were copied.</summary>
+    private readonly List<(PartitionCopy Part, long From, long To)> _gaps = [];
     private long _savedAt = io.Clock.GetTimestamp();
 
     private bool IsSaveDue => io.Clock.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SaveInterval;
+
+    /// <summary>Null leaves the tables out.</summary>
+    public IManifestReader? Manifests { get; init; }
+
+    /// <summary>Null without <see cref="Manifests"/>. With any failure, the backup is unfinished, and nothing is pruned.</summary>
+    public TableCopies? Tables =>
+        Manifests is null ? null : field ??= new(admin, folder, Manifests, ChangeCatalog, Report);
+
+    /// <summary>What was left out for lack of a permission, other than topics. Each names the permission.</summary>
+    public IReadOnlyCollection<string> Denied => _denied;
+
+    /// <summary>The topics with records that retention has deleted since the last backup, and that are in no table.</summary>
+    public IReadOnlyList<string> Expired { get; private set; } = [];
 
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
@@ -71,7 +92,7 @@ internal sealed class BackupRun(
         folder.DropStrayCopies();
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
-        foreach (var warning in hidden.GroupWarnings.Concat(source.ShareGroups.Select(ShareGroupWarning))) Report(warning);
+        _denied.UnionWith(hidden.Groups.Select(name => $"the offsets of group {name} (Describe on it)"));
         Hidden = [.. hidden.Topics.Where(topics.Matches).Order(StringComparer.Ordinal)];
         var update = new CatalogUpdate(
             catalog, io.Clock.GetUtcNow(), io.Error.WriteLine)
@@ -85,30 +106,91 @@ internal sealed class BackupRun(
             source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
         }
 
-        var chosen = update.Topics(source);
-        (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.CurrentFormat, io.Clock.GetUtcNow(), null);
-        catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
-        folder.Save();
-        PartitionCopy[] parts =
-            [.. chosen.SelectMany(
-                topic => topic.Source.Partitions.Select((_, number) => new PartitionCopy(topic.Entry, number, topic.Source)))];
-        var delayed = await CopyDelayedAsync(parts, cancellationToken);
-        await CopyAsync(parts, cancellationToken);
+        (catalog.Begun, catalog.Ended) = (io.Clock.GetUtcNow(), null);
+        var chosen = Begin(update, source);
+        var needsNewEnds = await CopyTablesAsync(chosen, source, cancellationToken);
+        List<DelayedBatches> delayed;
+        for (var round = 1; ; round++)
+        {
+            if (needsNewEnds)
+            {
+                source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
+                chosen = Begin(update, source);
+            }
+
+            (delayed, needsNewEnds) = await CopyLogsAsync(chosen, cancellationToken);
+            if (!needsNewEnds) break;
+            if (round == RoundsMax)
+            {
+                throw new BackupException("retention deletes records faster than they and their table are copied: raise retention.ms "
+                    + "and retention.bytes, and repeat the command");
+            }
+        }
+
         delayed.FindAll(each => !_unreadable.Contains(each.Topic.Name)).ForEach(each => each.Commit());
-        chosen = [.. chosen.Where(topic => !_unreadable.Contains(topic.Entry.Name))];
-        update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
-        Offline = source.Offline;
-        foreach (var topic in chosen) topic.Entry.AsOf = catalog.Begun;
-        catalog.Unfinished.ExceptWith(chosen.Select(topic => topic.Entry.Name));
+        BackedUpTopic[] copied = [.. chosen.Select(topic => topic.Entry).Where(topic => !_unreadable.Contains(topic.Name))];
+        update.Groups(source.Groups, copied, groups, source.ShareGroups);
+        Tables?.Commit(copied);
+        (Offline, Expired) = (source.Offline, mustPrune ? [] : [.. _gaps.Where(IsExpired).Select(gap => gap.Part.Topic.Name).Distinct()]);
+        foreach (var topic in copied.Where(topic => Tables?.Failures.ContainsKey(topic) != true))
+        {
+            topic.AsOf = catalog.Begun;
+            catalog.Unfinished.Remove(topic.Name);
+        }
+
         catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
         catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
         folder.Save();
         delayed.ForEach(each => each.DeleteReplaced());
+        Tables?.DeleteUnused();
         if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
-        return [.. chosen.Select(topic => topic.Entry)];
+        return copied;
 
-        bool IsPruning() => mustPrune && source.Offline.Count == 0 && _unreadable.Count == 0;
+        bool IsPruning() => mustPrune && source.Offline.Count == 0 && _unreadable.Count == 0 && Tables is not { Failures.Count: > 0 };
     }
+
+    /// <summary>Enters the topics in the catalog, as unfinished.</summary>
+    private IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> Begin(CatalogUpdate update, SourceCluster source)
+    {
+        var chosen = update.Topics(source);
+        folder.Catalog!.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
+        folder.Save();
+        return chosen;
+    }
+
+    /// <returns>Whether any topic can have a table.</returns>
+    private async Task<bool> CopyTablesAsync(
+        IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> topics, SourceCluster source, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Tables is not null && await Tables.CopyAsync(topics, source.Names, cancellationToken);
+        }
+        finally
+        {
+            if (topics.Any(topic => topic.Entry.NextTableFiles is not null)) folder.Save();    // an interrupted run keeps its files
+        }
+    }
+
+    /// <returns>The copies of the delayed records, and whether a table had to be copied again, so that it may be ahead of its
+    /// log.</returns>
+    private async Task<(List<DelayedBatches> Delayed, bool NeedsNewEnds)> CopyLogsAsync(
+        IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> topics, CancellationToken cancellationToken)
+    {
+        // The connectors' small topics come first, before compaction replaces their records by ones beyond the end offsets.
+        PartitionCopy[] parts = [.. topics.OrderBy(topic => !ConnectorTopicNames.IsConnectorTopic(topic.Entry.Name))
+            .SelectMany(topic => topic.Source.Partitions.Select((_, number) => new PartitionCopy(topic.Entry, number, topic.Source)))];
+        var delayed = await CopyDelayedAsync(parts, cancellationToken);
+        await CopyAsync(parts, cancellationToken);
+        var deleted = parts.Select(part => (part.Topic, part.Number, part.Start))
+            .Concat(_gaps.Select(gap => (gap.Part.Topic, gap.Part.Number, gap.To)));
+        return (delayed, Tables is not null && await Tables.CatchUpAsync(deleted, cancellationToken));
+    }
+
+    /// <summary>Without a limit, the records were deleted on request. A first or full copy has all that the cluster has.</summary>
+    private bool IsExpired((PartitionCopy Part, long From, long To) gap) =>
+        gap.Part is { Topic.AsOf: not null, IsFullCopy: false, Source: { RetentionMs: >= 0 } or { RetentionBytes: >= 0 } } part
+        && Tables?.Reaches(part.Topic, part.Number, gap.To) != true;
 
     /// <summary>If the user excludes a topic that they may not read, it no longer marks the backup as unfinished. An earlier complete copy
     /// is kept. An interrupted first copy stays unfinished.</summary>
@@ -179,17 +261,8 @@ internal sealed class BackupRun(
             .ToList();
         await BoundedParallel.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
         var isDenied = copies.Exists(copy => copy.Batches.IsDenied);
-        if (isDenied)
-        {
-            Report("pending delayed records are not backed up: that needs DescribeConfigs on the cluster");
-        }
-
+        if (isDenied) _denied.Add(InternalBatches);
         HasDelayed = copies.Count == parts.Length && !isDenied;
-        if (copies.Exists(copy => copy.Batches is { IsDenied: true, VersionsFrom: not null }))
-        {
-            Report("the versions of keys without records are not backed up: that needs DescribeConfigs on the cluster");
-        }
-
         return copies.ConvertAll(copy => copy.Batches);
 
         static long? VersionsFrom(PartitionCopy part) =>
@@ -214,7 +287,7 @@ internal sealed class BackupRun(
         try
         {
             await BoundedParallel.ForEachAsync(
-                parts.Where(part => part.IsFullCopy || part.End > part.Stored.End),
+                parts.Where(part => part.IsFullCopy || part.End > Math.Min(part.Stored.End, part.Stored.ErasuresEnd ?? part.End)),
                 (part, end) => part.IsFullCopy ? RecopyAsync(part, end) : CopyAsync(part, end), cancellationToken);
         }
         finally
@@ -264,6 +337,9 @@ internal sealed class BackupRun(
         try
         {
             var batches = new PartitionBatches(admin, part.Name);
+            var erasures = new StoredErasures(admin, new(admin, part.Name), part.Stored);
+            part.Stored.ErasuresEnd ??= part.Stored.End;
+            await CopyErasuresAsync(erasures, part, part.Source.ServesDelayed, cancellationToken);
             var reading = ReadAsync(batches, part, part.Stored.End, cancellationToken);
             while (part.Stored.End < part.End)
             {
@@ -272,6 +348,7 @@ internal sealed class BackupRun(
                 if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);
                 var (records, bytes) = await writer.WriteAsync(slice.Pieces, part.End, cancellationToken);
                 part.Stored.End = Math.Min(part.End, slice.Next.Value);
+                await CopyErasuresAsync(erasures, part, part.Source.ServesDelayed && slice.HasInternalBatches, cancellationToken);
                 Progress.Add(records, bytes);
                 if (part.IsFullCopy || !IsSaveDue) continue;
                 await writer.CompleteAsync();
@@ -301,6 +378,14 @@ internal sealed class BackupRun(
             await writer.CompleteAsync();
             if (!part.IsFullCopy) Checkpoint(part);
         }
+    }
+
+    /// <summary>Brings the erasures up to the end of the copied records. After a denial, a later run does that.</summary>
+    private async Task CopyErasuresAsync(StoredErasures erasures, PartitionCopy part, bool mayHaveAny, CancellationToken cancellationToken)
+    {
+        if (mayHaveAny) await erasures.CopyAsync(part.Stored.End, cancellationToken);
+        else if (!erasures.IsDenied) part.Stored.ErasuresEnd = part.Stored.End;
+        if (erasures.IsDenied) ChangeCatalog(() => _denied.Add(InternalBatches));
     }
 
     /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were
@@ -336,15 +421,21 @@ internal sealed class BackupRun(
         return new BatchSlice([], new Offset(from));
     }
 
-    private void ReportDeleted(PartitionCopy part, long from, long to) =>
+    private void ReportDeleted(PartitionCopy part, long from, long to)
+    {
+        lock (_gate) _gaps.Add((part, from, to));
         Report($"{part.Name}: offsets {from} to {to - 1} are not in the backup: the cluster deleted them before they were copied");
+    }
 
-    /// <summary>Records the durable progress in the catalog, and saves it periodically. After a kill, newer data is rescanned.</summary>
-    private void Checkpoint(PartitionCopy part)
+    /// <summary>Records the durable progress in the catalog. After a kill, newer data is rescanned.</summary>
+    private void Checkpoint(PartitionCopy part) => ChangeCatalog(() => part.Topic.Partitions[part.Number] = part.Stored.Copy());
+
+    /// <summary>Makes a change on any thread, and saves the catalog periodically.</summary>
+    private void ChangeCatalog(Action change)
     {
         lock (_gate)
         {
-            part.Topic.Partitions[part.Number] = part.Stored.Copy();
+            change();
             if (IsSaveDue) Save();
         }
     }
@@ -357,10 +448,6 @@ internal sealed class BackupRun(
         _replaced.ForEach(PartitionInventory.Delete);
         _replaced.Clear();
     }
-
-    private static string ShareGroupWarning(string name) =>
-        $"warning: share group {name} is NOT backed up: after a restore it skips its backlog, unless you run `groups config` and "
-        + "`groups reset-offsets --share`";
 
     private void Report(string line) => Progress.Report(line);
 

@@ -34,7 +34,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     /// <summary>Stores the committed offsets for the copied topics. Those for other topics are unchanged.</summary>
     public void Groups(
         IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> offsets,
-        IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
+        IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen, IReadOnlyCollection<string>? shareGroups = null)
     {
         var folders = copied.ToDictionary(topic => topic.Name, topic => topic.Folder, StringComparer.Ordinal);
         var kept = catalog.Topics.Select(topic => topic.Folder).Except(copied.Select(topic => topic.Folder))
@@ -43,13 +43,14 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         foreach (var old in catalog.Groups)
         {
             groups[old.Name] = chosen.Matches(old.Name) && !Hidden.Groups.Contains(old.Name)
-                ? new BackedUpGroup(old.Name, new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary()))
+                ? old with { Positions = new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary()) }
                 : old;
         }
 
         foreach (var (name, found) in offsets)
         {
-            if (!groups.TryGetValue(name, out var group)) groups[name] = group = new BackedUpGroup(name, []);
+            var isShare = shareGroups?.Contains(name) == true;
+            var group = groups[name] = (groups.GetValueOrDefault(name) ?? new(name, [])) with { IsShare = isShare };
             foreach (var topic in found.Where(each => folders.ContainsKey(each.Key.Topic))
                 .GroupBy(each => each.Key.Topic, StringComparer.Ordinal))
             {
@@ -98,7 +99,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
 
         foreach (var (start, _) in source.Partitions.Skip(entry.Partitions.Count))
         {
-            entry.Partitions.Add(new BackedUpPartition { End = start });
+            entry.Partitions.Add(new BackedUpPartition { End = start, ErasuresEnd = start });
         }
 
         (entry.ReplicationFactor, entry.Settings, entry.RetentionMs) = (source.ReplicationFactor, source.Settings, source.RetentionMs);

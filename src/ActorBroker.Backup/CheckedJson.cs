@@ -13,11 +13,11 @@ internal static class CheckedJson
     private const string Checksum = ",\n  \"crc32c\": \"";
 
     /// <summary>Replaces the file atomically: a reader finds the old or the new content, even after a power failure.</summary>
-    public static void Write<T>(BackupPath path, T value, JsonTypeInfo<T> type, bool isPrivate = false)
+    public static void Write<T>(BackupPath path, T value, JsonTypeInfo<T> type)
     {
         var body = JsonSerializer.Serialize(value, type).ReplaceLineEndings("\n")[..^"\n}".Length];
         var text = string.Create(CultureInfo.InvariantCulture, $"{body}{Checksum}{Crc32C.Of(Encoding.UTF8.GetBytes(body)):x8}\"{End}");
-        path.Replace(Encoding.UTF8.GetBytes(text), isPrivate);
+        path.Replace(Encoding.UTF8.GetBytes(text));
     }
 
     /// <returns>Null if the file does not exist.</returns>

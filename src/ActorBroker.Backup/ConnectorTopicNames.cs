@@ -5,7 +5,10 @@ internal static class ConnectorTopicNames
 {
     public static bool IsConnectorTopic(string name) => name.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal);
 
-    /// <summary>Whether the topic holds the connectors' configurations. Workers start a connector as soon as they read its configuration,
-    /// so the connector's offsets and data must be restored before this topic.</summary>
-    public static bool StartsConnectors(string name) => IsConnectorTopic(name) && name.Split('.') is [_, _, "descriptions"];
+    /// <summary>Whether the topic holds the connectors' configurations.</summary>
+    public static bool IsDescriptions(string name) => IsConnectorTopic(name) && name.Split('.') is [_, _, "descriptions"];
+
+    /// <summary>Whether a source keeps its own data in the topic, such as the hashes of a scan. Its offsets are valid only with
+    /// them.</summary>
+    public static bool IsSourceState(string name) => IsConnectorTopic(name) && name.Split('.') is [_, _, "state", ..];
 }

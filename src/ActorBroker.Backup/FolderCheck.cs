@@ -3,7 +3,7 @@ namespace ActorBroker.Backup;
 /// <summary>Reads a whole backup and compares every checksum, without a cluster.</summary>
 internal static class FolderCheck
 {
-    /// <returns>A message for each damaged partition, and the totals of what was read.</returns>
+    /// <returns>A message for each damaged partition or table, and the totals of what was read.</returns>
     public static async Task<(IReadOnlyList<string> Damage, CopyProgress Read)> RunAsync(
         BackupFolder folder, BackupIo io, CancellationToken cancellationToken)
     {
@@ -37,6 +37,7 @@ internal static class FolderCheck
             try
             {
                 await DelayedBatches.CheckAsync(folder, topic, cancellationToken);
+                await new TableStorage(folder, topic).CheckAsync(cancellationToken);
             }
             catch (DamagedBackupException wrong)
             {
@@ -44,7 +45,7 @@ internal static class FolderCheck
             }
         }
 
-        _ = SecurityBackup.Read(folder);
+        _ = (SecurityBackup.Read(folder), SettingsBackup.Read(folder));
         return (damage, progress);
     }
 }

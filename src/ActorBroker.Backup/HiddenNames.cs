@@ -25,7 +25,21 @@ internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<str
         return new HiddenNames(hiddenTopics, hiddenGroups);
     }
 
-    public IEnumerable<string> GroupWarnings =>
-        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; "
-            + "the folder keeps its earlier copy. `actorbroker acls allow` grants the permission");
+    /// <summary>Finds out whether listings may hide names that the backup has never seen. Only a permission for all names covers one that
+    /// does not exist.</summary>
+    /// <param name="denied">Receives what may be left out, and the permission for it.</param>
+    public static async Task ProbeAsync(
+        BrokerAdmin admin, NameFilter topics, NameFilter groups, Action<string> denied, CancellationToken ct)
+    {
+        const string Unused = "0-any-name-for-a-backup";
+        if (topics.IsAll && await admin.DescribeTopicsAsync([Unused], ct: ct).IsNotAllowedAsync())
+        {
+            denied("any topics that this user does not see (Describe on all topics, or name some with --topics)");
+        }
+
+        if (groups.IsAll && await admin.DescribeGroupConfigsAsync(Unused, ct: ct).IsNotAllowedAsync())
+        {
+            denied("any groups that this user does not see (DescribeConfigs on all groups, or name some with --groups)");
+        }
+    }
 }

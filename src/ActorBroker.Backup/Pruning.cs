@@ -21,6 +21,8 @@ internal static class Pruning
                 files.AddRange(partition.Files.Take(old)
                     .Select(file => folder.FolderOf(entry, number) / PartitionInventory.FileName(file.From)));
                 partition.Files.RemoveRange(0, old);
+                var kept = Math.Min(source.Partitions[number].Start, partition.Files.FirstOrDefault()?.From ?? long.MaxValue);
+                partition.Erasures.RemoveAll(erasure => StoredErasures.OffsetOf(erasure) < kept);
             }
         }
 

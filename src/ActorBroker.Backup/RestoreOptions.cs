@@ -17,13 +17,19 @@ internal sealed record RestoreOptions(
     /// <summary>Users, ACLs and quotas are restored too.</summary>
     public bool HasSecurity { get; init; }
 
+    /// <summary>The topics' tables are restored too. Otherwise an enabled table is built anew from the restored records.</summary>
+    public bool HasTables { get; init; } = true;
+
+    /// <summary>Whether the whole cluster is restored, and with it what belongs to no topic.</summary>
+    public bool IsComplete => Topics.IsAll && Prefix.Length == 0;
+
     public string NameOf(BackedUpTopic topic) => Prefix + topic.Name;
 
-    /// <summary>Whether the topic is restored only on explicit request. Restored connectors would start at once and connect to the same
-    /// databases and addresses as those of the source cluster, even in a trial restore. Under a prefix, connector settings and schemas
-    /// would be exposed to any user who may read all topics.</summary>
-    public bool IsExcludedByDefault(BackedUpTopic topic) =>
-        (ConnectorTopicNames.IsConnectorTopic(topic.Name) || (topic.Name == InternalNames.Schemas && Prefix.Length > 0))
+    /// <summary>Whether the topic is not restored as a topic. <see cref="RestoredConnectors"/> reads those of connectors. Under a prefix,
+    /// connector settings and schemas would be exposed to any user who may read all topics, so that takes an explicit request.</summary>
+    public bool IsExcluded(BackedUpTopic topic) => Prefix.Length == 0
+        ? ConnectorTopicNames.IsConnectorTopic(topic.Name) && !ConnectorTopicNames.IsSourceState(topic.Name)
+        : (ConnectorTopicNames.IsConnectorTopic(topic.Name) || topic.Name == InternalNames.Schemas)
             && !Topics.MatchesExplicitly(topic.Label);
 
     /// <exception cref="BackupException">A named group is not in the backup.</exception>

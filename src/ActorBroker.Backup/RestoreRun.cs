@@ -14,6 +14,15 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     private RestoreState _state = null!;
     private BackupPath _statePath = "";
 
+    /// <summary>Starts a client of the same cluster. Null leaves the connectors out.</summary>
+    public Func<Task<BrokerClient>>? StartClient { get; init; }
+
+    /// <summary>The number of restored tables.</summary>
+    public int Tables { get; private set; }
+
+    /// <summary>The number of restored connectors.</summary>
+    public int Connectors { get; private set; }
+
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
 
@@ -23,39 +32,77 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     {
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var (chosen, groups) = (options.TopicsOf(folder.Catalog!), options.GroupsOf(folder.Catalog!));
+        BackedUpTopic[] connectors = [.. chosen.Where(topic => ConnectorTopicNames.IsDescriptions(options.NameOf(topic)))];
         chosen = await WithoutAuditLogAsync(WithoutExcluded(chosen), cluster, cancellationToken);
         await TakeInventoryAsync(chosen, cancellationToken);
         _statePath = folder.StateOf(cluster.ClusterId);
         _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
-        var topics = await OpenAsync(chosen, cluster, cancellationToken);
+        var (topics, settings) = (await OpenAsync(chosen, cluster, cancellationToken), SettingsBackup.Read(folder));
+        await CheckAsync([.. topics.Where(topic => topic is { Existing: null, State.IsWritten: false })], cancellationToken);
+        if (options.IsComplete && !_state.HasDefaults && settings is not null) await SetDefaultsAsync(settings, cluster, cancellationToken);
         var groupsSet = await RestoreAsync([.. topics.Where(topic => !topic.State.IsWritten)], groups, cancellationToken);
-        foreach (var topic in topics)
-        {
-            await topic.FinishAsync(admin, cancellationToken);
-            topic.State.IsDone = true;
-        }
-
-        if (topics.Count > 0)
-        {
-            Save();
-            await PurgeTrashAsync(topics, cancellationToken);
-        }
-
+        if (topics.Count > 0) await FinishAsync(topics, settings, groups, cancellationToken);
+        await AddConnectorsAsync(connectors, cancellationToken);
         if (options.HasSecurity && !_state.HasSecurity && SecurityBackup.Read(folder) is { } security)
         {
-            try
-            {
-                await security.RestoreAsync(admin, Report, cancellationToken);
-                _state.HasSecurity = true;
-                Save();
-            }
-            catch (BrokerException refused) when (!refused.IsRetriable)
-            {
-                Report($"warning: users, ACLs and quotas are NOT restored: {refused.Message}; repeat the command as an administrator");
-            }
+            await AddSecurityAsync(security, cancellationToken);
         }
 
         return (topics.Count, groupsSet);
+    }
+
+    /// <summary>It runs before the topics are created, so that their retention is chosen for these defaults.</summary>
+    private async Task SetDefaultsAsync(SettingsBackup settings, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var own = (await admin.ListTopicsAsync(ct: cancellationToken)).Count(topic =>
+            !topic.Name.StartsWith(InternalNames.Prefix, StringComparison.Ordinal));
+        await settings.RestoreDefaultsAsync(admin, own, cluster.Nodes.Length, Report, cancellationToken);
+        _state.HasDefaults = true;
+    }
+
+    /// <summary>Gives the topics and the groups their settings, and waits for the tables.</summary>
+    private async Task FinishAsync(
+        IReadOnlyList<RestoreTopic> topics, SettingsBackup? settings, IReadOnlyList<BackedUpGroup> groups, CancellationToken ct)
+    {
+        foreach (var topic in topics) await topic.FinishAsync(admin, ct);
+        await PurgeTrashAsync(topics, ct);
+        var readers = groups.Where(group => topics.Any(topic => group.Positions.ContainsKey(topic.Entry.Folder)))
+            .Select(group => group.Name).ToHashSet();
+        await (settings?.RestoreGroupsAsync(admin, name => options.IsComplete ? options.Groups.Matches(name) : readers.Contains(name), ct)
+            ?? Task.CompletedTask);
+        foreach (var topic in topics.Where(topic => topic.State.Added.ContainsKey(TableNames.Offsets)))
+        {
+            await new TableUpload(admin, folder, topic).AwaitWriterAsync(ct);
+            Tables++;
+        }
+
+        foreach (var topic in topics) topic.State.IsDone = true;
+        Save();
+    }
+
+    private async Task AddConnectorsAsync(BackedUpTopic[] descriptions, CancellationToken cancellationToken)
+    {
+        if (StartClient is null || descriptions is [] || (_state.HasConnectors && options.IsComplete)) return;
+        var connectors = new RestoredConnectors(await StartClient(), folder, _state.Topics, Report);
+        foreach (var topic in descriptions) Connectors += await connectors.AddAsync(topic, cancellationToken);
+        _state.HasConnectors = true;
+        Save();
+    }
+
+    private async Task AddSecurityAsync(SecurityBackup security, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await security.RestoreAsync(admin, Report, cancellationToken);
+        }
+        catch (BrokerException refused) when (!refused.IsRetriable)
+        {
+            throw new BackupException($"all topics are restored, but not the users, ACLs and quotas: {refused.Message}; repeat the command "
+                + "as an administrator, or add --no-security", refused);
+        }
+
+        _state.HasSecurity = true;
+        Save();
     }
 
     /// <summary>The cluster takes the final retention for a shortened one, because the topics were written without any.</summary>
@@ -76,13 +123,13 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         IReadOnlyList<RestoreTopic> topics, IReadOnlyList<BackedUpGroup> groups, CancellationToken cancellationToken)
     {
         if (topics.Count == 0) return 0;
-        await CheckAsync([.. topics.Where(topic => topic.Existing is null)], cancellationToken);
         try
         {
             foreach (var topic in topics.Where(topic => topic.Existing is null)) await PrepareAsync(topic, cancellationToken);
             await ReportPlanAsync(topics, cancellationToken);
             await CreateAsync(topics, cancellationToken);
             await WriteAsync(topics, cancellationToken);
+            foreach (var topic in topics.Where(HasTable)) await WriteTableAsync(topic, cancellationToken);
         }
         catch (BackupException failure) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
         {
@@ -103,26 +150,36 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         return count;
     }
 
-    /// <returns>The topics in the order of their creation.</returns>
+    private bool HasTable(RestoreTopic topic) => options.HasTables && topic.Entry.Table is not null;
+
+    private Task WriteTableAsync(RestoreTopic topic, CancellationToken cancellationToken)
+    {
+        RequireSameOffsetsForTable(topic);
+        var files = topic.Entry.Table!.Files;
+        Report($"restoring the table of {topic.State.Name}: {MessageFormat.Count(files.Count, "file")}, "
+            + MessageFormat.Size(files.Sum(file => file.Bytes)));
+        return new TableUpload(admin, folder, topic).WriteAsync(_state.Cluster, cancellationToken);
+    }
+
+    /// <summary>Rows are ordered, replaced and erased by their offsets.</summary>
+    private void RequireSameOffsetsForTable(RestoreTopic topic)
+    {
+        if (HasTable(topic) && !topic.State.KeepsOffsets)
+        {
+            throw new BackupException($"the table of {topic.Entry.Name} needs the original offsets: restore into ActorBroker without "
+                + "--renumber, or leave the table out with --no-tables");
+        }
+    }
+
     private IReadOnlyList<BackedUpTopic> WithoutExcluded(IReadOnlyList<BackedUpTopic> chosen)
     {
-        if (chosen.Any(options.IsExcludedByDefault))
+        if (options.Prefix.Length > 0 && chosen.Any(options.IsExcluded))
         {
-            Report(options.Prefix.Length > 0
-                ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names "
-                    + "their topics"
-                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics "
-                    + $"'{InternalNames.ConnectPrefix}*'");
+            Report("connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names "
+                + "their topics");
         }
 
-        if (chosen.Any(topic => !options.IsExcludedByDefault(topic) && ConnectorTopicNames.StartsConnectors(options.NameOf(topic))))
-        {
-            Report("warning: the offsets of the restored connectors may not match the restored topics, so they may skip or repeat "
-                + "records: run `connect offsets NAME --reset` for each sink and database source");
-        }
-
-        return [.. chosen.Where(topic => !options.IsExcludedByDefault(topic))
-            .OrderBy(topic => ConnectorTopicNames.StartsConnectors(topic.Name))];
+        return [.. chosen.Where(topic => !options.IsExcluded(topic))];
     }
 
     /// <summary>Leaves out the backed-up audit topic if the target cluster has its own audit log. A restore needs a topic that does not
@@ -242,6 +299,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
                 parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end),
                 cancellationToken);
             foreach (var topic in topics) await DelayedBatches.CheckAsync(folder, topic.Entry, cancellationToken);
+            foreach (var topic in topics.Where(HasTable)) await new TableStorage(folder, topic.Entry).CheckAsync(cancellationToken);
         }
         catch (DamagedBackupException failure)
         {
@@ -298,33 +356,17 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
                     + "the cluster has no more nodes; `actorbroker topics alter` changes that later");
         }
 
-        foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added))
-            .GroupBy(each => each.added))
+        if (catalog.Omitted.Count > 0) Report($"warning: the last backup lacks {string.Join("; ", catalog.Omitted)}");
+        var changes = from topic in topics
+                      from added in topic.State.Added
+                      let own = topic.Entry.Settings.GetValueOrDefault(added.Key)
+                      group topic.State.Name by $"{added.Key}={added.Value}{(own is null ? "" : $" instead of {own}")}";
+        foreach (var same in changes)
         {
-            Report($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
-                + $"{Names([.. same.Select(each => each.Name)])}: `actorbroker topics alter` changes that later");
-        }
-
-        List<string> old = [];
-        foreach (var topic in topics)
-        {
-            var retention = IsSet(topic, RestoredRetention.Age) ? topic.Settings.RetentionMsOf(topic.Entry) : -1;
-            if (retention >= 0 && await new RestoredRetention(folder, topic.Entry, io.Clock).AgeMsAsync(cancellationToken) > retention)
-            {
-                old.Add(topic.State.Name);
-            }
-        }
-
-        if (old.Count > 0)
-        {
-            Report(
-                $"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config "
-                    + "retention.ms=-1 keeps them");
+            Report($"setting {same.Key}, so that retention deletes nothing that is restored, on {Names([.. same])}: "
+                + "`actorbroker topics alter` changes that later");
         }
     }
-
-    private bool IsSet(RestoreTopic topic, string name) =>
-        topic.Settings.Final.ContainsKey(name) || options.Settings.Any(setting => setting.Key == name);
 
     /// <summary>Validates a new topic, and decides what depends on the cluster.</summary>
     private async Task PrepareAsync(RestoreTopic topic, CancellationToken cancellationToken)
@@ -332,12 +374,18 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         var (state, entry) = (topic.State, topic.Entry);
         var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
         state.Added = await new RestoredRetention(folder, entry, io.Clock)
-            .ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
+            .ChooseAsync(effective, name => options.Settings.Any(setting => setting.Key == name), cancellationToken);
         state.KeepsOffsets = !options.Renumbers && effective.ContainsKey(LinkNames.Source);
+        RequireSameOffsetsForTable(topic);
         state.DeclinesIndex = !state.KeepsOffsets && effective.ContainsKey(KeyNames.Index);
         if (!state.KeepsOffsets && !options.Renumbers) Report($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
         var (hasDelayed, hasVersions) = state.KeepsOffsets ? default : await DelayedBatches.InspectAsync(folder, entry, cancellationToken);
         if (hasDelayed) Report($"warning: the pending delayed records of {state.Name} are NOT restored");
+        if (!state.KeepsOffsets && entry.Partitions.Exists(partition => partition.Erasures.Count > 0))
+        {
+            Report($"warning: {state.Name} gets back the records that were erased after they were backed up: erase them again");
+        }
+
         if (hasVersions) Report($"warning: the keys of {state.Name} whose records were all deleted restart at version 0");
     }
 
@@ -390,11 +438,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         if (present > 0) Report($"resuming after {MessageFormat.Count(present, "record")} that an earlier run restored");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - present);
         using var progress = Progress;
-        foreach (var phase in topics.GroupBy(topic => ConnectorTopicNames.StartsConnectors(topic.State.Name)).OrderBy(phase => phase.Key))
-        {
-            await BoundedParallel.ForEachAsync(
-                phase.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
-        }
+        await BoundedParallel.ForEachAsync(parts, (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
 
         // The setting LinkNames.Promotion records where the restored data ends, so that the broker ignores the source cluster's producer
         // IDs before that offset. Only partitions with delayed records need it, because only they are restored with transaction markers,

@@ -21,6 +21,12 @@ internal sealed class RestoreState
     /// were removed since.</summary>
     public bool HasSecurity { get; set; }
 
+    /// <summary>Like <see cref="HasSecurity"/>, for the cluster-wide topic defaults.</summary>
+    public bool HasDefaults { get; set; }
+
+    /// <summary>Like <see cref="HasSecurity"/>, for the connectors.</summary>
+    public bool HasConnectors { get; set; }
+
     [JsonIgnore]
     public ProducerIdentity Producer => new(ProducerId, ProducerEpoch);
 }
@@ -52,7 +58,7 @@ internal sealed class RestoredTopic
     /// <c>expected-version</c>. Records that keep their offsets are not checked, and other brokers lack the setting.</summary>
     public bool DeclinesIndex { get; set; }
 
-    /// <summary>Final settings that the restore has chosen, in addition to the topic's own.</summary>
+    /// <summary>Final settings that the restore has chosen, which take precedence over the topic's own.</summary>
     public Dictionary<string, string> Added { get; set; } = [];
 
     /// <summary>The sum of the checksums of the backup's files of delayed records, which shows whether they changed between runs; null

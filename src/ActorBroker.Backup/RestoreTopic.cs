@@ -28,7 +28,7 @@ internal sealed record RestoreTopic(
     /// <summary>Gives the topic its final settings.</summary>
     public Task FinishAsync(BrokerAdmin admin, CancellationToken ct)
     {
-        var final = Settings.Final.UnionBy(State.Added, setting => setting.Key).ToDictionary();
+        var final = State.Added.UnionBy(Settings.Final, setting => setting.Key).ToDictionary();
         return admin.AlterConfigsAsync(State.Name, final, [.. Settings.Reset.Union(FirstSettings.Keys).Except(final.Keys)], ct: ct);
     }
 }

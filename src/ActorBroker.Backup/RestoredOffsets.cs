@@ -11,21 +11,25 @@ internal sealed class RestoredOffsets(BrokerAdmin admin, IReadOnlyList<BackedUpG
     public async Task<int> SetAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var groups = chosen
-            .Select(group => (group.Name, Positions: topics.Where(topic => group.Positions.ContainsKey(topic.Entry.Folder)).SelectMany(
-                topic => group.Positions[topic.Entry.Folder].Where(at => at.Key < topic.Parts.Count),
-                (topic, at) => (Part: topic.Parts[at.Key], Old: at.Value)).ToArray()))
+            .Select(group => (group.Name, group.IsShare, Positions: topics
+                .Where(topic => group.Positions.ContainsKey(topic.Entry.Folder)).SelectMany(
+                    topic => group.Positions[topic.Entry.Folder].Where(at => at.Key < topic.Parts.Count),
+                    (topic, at) => (Part: topic.Parts[at.Key], Old: at.Value)).ToArray()))
             .Where(group => group.Positions.Length > 0).ToArray();
         var offsets = await TranslateAsync(
             groups.SelectMany(group => group.Positions).Select(each => (each.Part, each.Old.Offset)), cancellationToken);
         List<string> busy = [];
-        foreach (var (name, committed) in groups)
+        foreach (var (name, isShare, committed) in groups)
         {
             try
             {
-                await admin.AlterGroupOffsetsAsync(name, committed.ToDictionary(
+                var translated = committed.ToDictionary(
                     each => each.Part.Target.Batches.Partition,
-                    each => CommittedOffset.InCopy(new Offset(offsets[(each.Part, each.Old.Offset)]), each.Old.Metadata)),
-                        ct: cancellationToken);
+                    each => CommittedOffset.InCopy(new Offset(offsets[(each.Part, each.Old.Offset)]), each.Old.Metadata));
+                await (isShare
+                    ? admin.AlterShareGroupOffsetsAsync(
+                        name, translated.ToDictionary(each => each.Key, each => each.Value.Offset), ct: cancellationToken)
+                    : admin.AlterGroupOffsetsAsync(name, translated, ct: cancellationToken));
             }
             catch (GroupException refused)
                 when (refused.Error is SessionError.UnknownMember or SessionError.NonEmptyGroup or SessionError.RebalanceInProgress

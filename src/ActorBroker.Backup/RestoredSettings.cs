@@ -21,7 +21,8 @@ internal sealed class RestoredSettings
     private static readonly string[] DeferredSettings =
     [
         "cleanup.policy", "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms",
-        "retention.ms", "retention.bytes",
+        "retention.ms", "retention.bytes", TableNames.Retention,
+        TableNames.Enable,    // the writer would begin a new table before the backed-up one is in place
         ValidationNames.Key, ValidationNames.Value, ValidationNames.ConfluentKey, ValidationNames.ConfluentValue,
         KeyNames.Index,    // an index would give renumbered records new versions
         KeyNames.Partitioner, KeyNames.Interrupted,    // an interrupted index refuses old records that have the header expected-version
@@ -32,7 +33,7 @@ internal sealed class RestoredSettings
     public RestoredSettings(BackedUpTopic topic, IEnumerable<KeyValuePair<string, string>> changes, int replicas)
     {
         Final = topic.Settings.Where(setting => !NodeSpecificSettings.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
-            .Where(setting => setting.Key != KeyNames.Status)
+            .Where(setting => setting.Key is not (KeyNames.Status or TableNames.Offsets))
             .ToDictionary(StringComparer.Ordinal);
         foreach (var (name, value) in changes)
         {
@@ -76,12 +77,6 @@ internal sealed class RestoredSettings
 
     /// <summary>The settings that are reset to the cluster's defaults at the end.</summary>
     public IReadOnlyCollection<string> Reset => [.. DuringRestore.Keys.Where(name => !Final.ContainsKey(name))];
-
-    /// <summary>The final retention in ms, as far as it is known; −1 for no limit.</summary>
-    public long RetentionMsOf(BackedUpTopic topic) =>
-        long.TryParse(Final.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own)
-            ? own
-            : topic.RetentionMs;
 
     private static bool IsIndexedIn(IReadOnlyDictionary<string, string> settings) =>
         bool.TryParse(settings.GetValueOrDefault(KeyNames.Index), out var isIndexed) && isIndexed;

@@ -50,14 +50,21 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
 
         var (hasData, hasDelayed) = (await data.NextAsync(ct), await delayed.NextAsync(ct));
         var (window, inFlight) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-        var sending = Task.CompletedTask;
-        while (hasData || hasDelayed)
+        var (sending, erasures) = (Task.CompletedTask, new Queue<byte[]>(_stored.Erasures));
+        while (hasData || hasDelayed || erasures.Count > 0)
         {
             long records = 0;
             window.ResetWrittenCount();
-            while ((hasData || hasDelayed) && window.WrittenCount < WindowBytes)
+            while ((hasData || hasDelayed || erasures.Count > 0) && window.WrittenCount < WindowBytes)
             {
-                if (hasDelayed && (!hasData || OffsetOf(delayed) < OffsetOf(data)))
+                var (dataAt, delayedAt) = (hasData ? OffsetOf(data) : long.MaxValue, hasDelayed ? OffsetOf(delayed) : long.MaxValue);
+                if (erasures.TryPeek(out var erasure) && StoredErasures.OffsetOf(erasure) is var at && at <= Math.Min(dataAt, delayedAt))
+                {
+                    // The file of delayed records has an indexed topic's erasures too, while the cluster has them.
+                    if (at != delayedAt) window.Write(erasure);
+                    erasures.Dequeue();
+                }
+                else if (delayedAt < dataAt)
                 {
                     window.Write(delayed.Current.Span);
                     hasDelayed = await delayed.NextAsync(ct);
@@ -86,11 +93,7 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
         }
     }
 
-    private static Offset OffsetOf(StoredBatches batches)
-    {
-        Check.That(BatchView.ReadHeader(batches.Current.Span, int.MaxValue, out var batch) == BatchError.None);
-        return batch.BaseOffset;
-    }
+    private static long OffsetOf(StoredBatches batches) => StoredErasures.OffsetOf(batches.Current.Span);
 
     private static void AddCommitted(ReadOnlySpan<byte> batch, ArrayBufferWriter<byte> window)
     {

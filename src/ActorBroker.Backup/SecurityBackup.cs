@@ -9,14 +9,16 @@ namespace ActorBroker.Backup;
 /// <param name="Verifier">The salted hash of the password; null if the cluster does not export it.</param>
 internal sealed record BackedUpCredential(string User, sbyte Mechanism, string? Verifier);
 
-/// <summary>The users, ACLs and quotas of a cluster: the content of <c>security.json</c>, which only its owner can read.</summary>
+/// <summary>The users, ACLs and quotas of a cluster: the content of <c>security.json</c>.</summary>
 internal sealed record SecurityBackup(
     IReadOnlyList<BackedUpCredential> Users, IReadOnlyList<AccessRule> Acls, IReadOnlyList<ClientQuota> Quotas)
 {
     public static SecurityBackup? Read(BackupFolder folder) => CheckedJson.Read(PathIn(folder), BackupJson.Default.SecurityBackup);
 
     /// <summary>Backs up users, ACLs and quotas. If the user may not read one of the three, its earlier backup is kept.</summary>
-    public static async Task TakeAsync(BrokerAdmin admin, BackupFolder folder, Action<string> report, CancellationToken ct)
+    /// <param name="denied">Receives what is left out, and the permission for it.</param>
+    public static async Task TakeAsync(
+        BrokerAdmin admin, BackupFolder folder, Action<string> report, Action<string> denied, CancellationToken ct)
     {
         var earlier = Read(folder);
         var backup = new SecurityBackup(
@@ -25,7 +27,7 @@ internal sealed record SecurityBackup(
             await OrEarlierAsync(admin.ListQuotasAsync(ct: ct), earlier?.Quotas, "quotas", "DescribeConfigs"));
         if (earlier is not null || backup.Users.Count + backup.Acls.Count + backup.Quotas.Count > 0)
         {
-            CheckedJson.Write(PathIn(folder), backup, BackupJson.Default.SecurityBackup, isPrivate: true);
+            CheckedJson.Write(PathIn(folder), backup, BackupJson.Default.SecurityBackup);
         }
 
         async Task<IReadOnlyList<T>> OrEarlierAsync<T>(
@@ -37,8 +39,9 @@ internal sealed record SecurityBackup(
             }
             catch (BrokerException refused) when (!refused.IsRetriable)
             {
-                report($"{what} are not backed up: "
-                    + $"{(refused.Error == SessionError.NotAllowed ? $"that needs {operation} on the cluster" : refused.Message)}");
+                // Any other refusal means that the cluster has none, as when Kafka runs without an authorizer.
+                if (refused.Error == SessionError.NotAllowed) denied($"{what} ({operation} on the cluster, or add --no-security)");
+                else report($"{what} are not backed up: {refused.Message}");
                 return before ?? [];
             }
         }

@@ -21,7 +21,7 @@ internal sealed record SourceCluster(
     /// timeout.</summary>
     public IReadOnlyList<string> Offline { get; private init; } = [];
 
-    /// <summary>The selected share groups, which a backup cannot hold.</summary>
+    /// <summary>Those of <see cref="Groups"/> that are share groups.</summary>
     public IReadOnlyList<string> ShareGroups { get; private init; } = [];
 
     /// <param name="former">Topics that may be named although they no longer exist.</param>
@@ -67,6 +67,12 @@ internal sealed record SourceCluster(
             committed[group.GroupId] = await admin.GroupOffsetsAsync(group.GroupId, ct: cancellationToken);
         }
 
+        foreach (var group in byIsShare[true])
+        {
+            committed[group.GroupId] = (await admin.ShareGroupOffsetsAsync(group.GroupId, ct: cancellationToken))
+                .ToDictionary(each => each.Key, each => CommittedOffset.InCopy(each.Value.Start, ""));
+        }
+
         string[] names = [.. chosen.Select(topic => topic.Name)];
         var settings = names.Length == 0
             ? new Dictionary<string, IReadOnlyList<ConfigEntry>>()
@@ -83,8 +89,16 @@ internal sealed record SourceCluster(
 
         TopicPartition[] partitions =
             [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
-        var ends = await admin.OffsetsAsync(
-            partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
+
+        // The connectors' offsets come first, like those of groups, so that no connector is ahead of the records.
+        Dictionary<TopicPartition, FoundOffset> ends = [];
+        var committedEnd = OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted };
+        foreach (var step in partitions.GroupBy(each => !ConnectorTopicNames.IsConnectorTopic(each.Topic)).OrderBy(step => step.Key))
+        {
+            var found = await admin.OffsetsAsync([.. step], committedEnd, ct: cancellationToken);
+            foreach (var (partition, end) in found) ends[partition] = end;
+        }
+
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
         return new SourceCluster(
             id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal),

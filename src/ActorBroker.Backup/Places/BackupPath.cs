@@ -34,8 +34,7 @@ internal closed record BackupPath
     public abstract string ReadText();
 
     /// <summary>Replaces a small file atomically and durably.</summary>
-    /// <param name="isPrivate">On a disk, only the owner may read it.</param>
-    public abstract void Replace(byte[] content, bool isPrivate);
+    public abstract void Replace(byte[] content);
 
     public abstract void Truncate(long length);
 

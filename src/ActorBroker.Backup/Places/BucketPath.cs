@@ -37,7 +37,7 @@ internal sealed record BucketPath(BackupBucket Bucket, string Key) : BackupPath
 
     public override string ReadText() => Encoding.UTF8.GetString(Bucket.ReadAll(Key));
 
-    public override void Replace(byte[] content, bool isPrivate) => Bucket.Put(Key, content);
+    public override void Replace(byte[] content) => Bucket.Put(Key, content);
 
     /// <summary>Always throws. An upload is atomic, so an interruption cannot leave a partial batch, and an object that needs truncating is
     /// damaged.</summary>

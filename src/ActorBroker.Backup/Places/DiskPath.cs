@@ -28,8 +28,15 @@ internal sealed record DiskPath(string Text) : BackupPath
     public override FileStream OpenWrite(long position)
     {
         CreateDurably(Folder);
-        var mode = position == 0 ? FileMode.Create : FileMode.Open;
-        return new(Text, mode, FileAccess.Write, FileShare.Read, 0, FileOptions.Asynchronous) { Position = position };
+        var file = OwnerOnly.Open(Text, new()
+        {
+            Mode = position == 0 ? FileMode.Create : FileMode.Open,
+            Access = FileAccess.Write,
+            BufferSize = 0,
+            Options = FileOptions.Asynchronous,
+        });
+        file.Position = position;
+        return file;
     }
 
     public override Task CommitAsync(FileStream written)
@@ -45,15 +52,9 @@ internal sealed record DiskPath(string Text) : BackupPath
         return reader.ReadToEnd();
     }
 
-    public override void Replace(byte[] content, bool isPrivate)
+    public override void Replace(byte[] content)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (isPrivate && !OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using (var file = new FileStream($"{Text}.new", options))
+        using (var file = OwnerOnly.Open($"{Text}.new", new() { Mode = FileMode.Create, Access = FileAccess.Write }))
         {
             file.Write(content);
             DiskFlush.File(file);
@@ -82,7 +83,8 @@ internal sealed record DiskPath(string Text) : BackupPath
         }
     }
 
-    public override IDisposable Lock() => new FileStream(Text, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+    public override IDisposable Lock() =>
+        OwnerOnly.Open(Text, new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None });
 
     public override string ToString() => Text;
 
@@ -94,7 +96,7 @@ internal sealed record DiskPath(string Text) : BackupPath
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
         {
             CreateDurably(parent);
-            Directory.CreateDirectory(folder);
+            OwnerOnly.CreateFolder(folder);
             DiskFlush.Folder(parent);
         }
     }

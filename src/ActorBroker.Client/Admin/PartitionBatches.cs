@@ -182,7 +182,7 @@ internal sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partiti
         var records = response.Records ?? default;
         var aborted = new AbortedTransactions(response.AbortedTransactions ?? []);
         var pieces = new List<ReadOnlyMemory<byte>>();
-        var (at, pieceAt, next) = (0, 0, from);
+        var (at, pieceAt, next, hasInternal) = (0, 0, from, false);
         BatchError error;
         while ((error = BatchView.Read(records.Span[at..], int.MaxValue, out var batch)) == BatchError.None)
         {
@@ -196,6 +196,7 @@ internal sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partiti
 
             at += batch.SizeInBytes;
             next = Offset.Max(next, batch.NextOffset);
+            hasInternal |= batch.IsInternalControl;
         }
 
         if (error != BatchError.Incomplete)
@@ -204,7 +205,7 @@ internal sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partiti
         }
 
         Add(records[pieceAt..at]);
-        return new BatchSlice(pieces, next);
+        return new BatchSlice(pieces, next) { HasInternalBatches = hasInternal };
 
         void Add(ReadOnlyMemory<byte> piece)
         {

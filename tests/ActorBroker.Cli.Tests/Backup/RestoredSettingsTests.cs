@@ -57,8 +57,8 @@ public sealed class RestoredSettingsTests
     {
         var settings = new RestoredSettings(Topic, [new("retention.ms", "-1"), new("segment.ms", "")], replicas: 3);
 
-        Assert.Equal(-1, settings.RetentionMsOf(Topic));
+        Assert.Equal("-1", settings.Final["retention.ms"]);
         Assert.DoesNotContain("segment.ms", settings.Final.Keys);
-        Assert.Equal(5000, new RestoredSettings(Topic, [], 3).RetentionMsOf(Topic));
+        Assert.Equal("5000", new RestoredSettings(Topic, [], 3).Final["retention.ms"]);
     }
 }

@@ -7,29 +7,25 @@ namespace ActorBroker.Cli.Tests.Commands;
 /// those topics, and they protect the topics by name, so a renamed copy would be unprotected.</summary>
 public sealed class BackupOfConnectorsTests : IAsyncLifetime
 {
-    private const string Descriptions = "__connect.main.descriptions", Offsets = "__connect.main.positions.files.1";
+    private const string Descriptions = "__connect.main.descriptions", Offsets = "__connect.main.positions.files.1",
+        State = "__connect.main.state.scan";
     private BackupFixture _fixture = null!;
 
     public async Task InitializeAsync()
     {
         _fixture = await BackupFixture.StartAsync();
-        foreach (var topic in new[] { Descriptions, Offsets, "__schemas", "orders" }) await _fixture.CreateAsync(topic, 1, "a");
+        foreach (var topic in new[] { Descriptions, Offsets, State, "__schemas", "orders" }) await _fixture.CreateAsync(topic, 1, "a");
         (await _fixture.BackUpAsync()).Ok();
     }
 
     [Fact]
-    public async Task Connectors_are_restored_only_when_they_are_named()
+    public async Task Only_the_state_of_sources_is_restored_as_it_is_and_an_invalid_description_is_skipped()
     {
-        var restored = (await _fixture.RestoreAsync()).Ok();
+        (await _fixture.RestoreAsync()).Ok();
+        (await _fixture.RestoreAsync("--topics", "__connect.*")).Ok();
 
-        Assert.Equal(["__schemas", "orders"], await NamesAsync());
-        Assert.Contains("--topics '__connect.*'", restored.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("may skip or repeat", restored.Error, StringComparison.Ordinal);
-
-        var named = (await _fixture.RestoreAsync("--topics", "__connect.*")).Ok();
-        Assert.Contains("may skip or repeat", named.Error, StringComparison.Ordinal);
-        await _fixture.AssertSameAsync(Descriptions);
-        await _fixture.AssertSameAsync(Offsets);
+        Assert.Equal([State, "__schemas", "orders"], await NamesAsync());
+        await _fixture.AssertSameAsync(State);
     }
 
     [Fact]

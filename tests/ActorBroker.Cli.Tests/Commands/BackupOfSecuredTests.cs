@@ -73,12 +73,13 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("may not read them: orders.", refused.Error, StringComparison.Ordinal);
         Assert.Matches(@"left topics out \(orders\)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error);
-        Assert.Equal(0, (await AsNightAsync("backup FOLDER --topics payments --json")).Ok().Json[^1].GetProperty("records").GetInt32());
+        var rest = (await AsNightAsync("backup FOLDER --topics payments --skip-denied --json")).Ok();
+        Assert.Equal(0, rest.Json[^1].GetProperty("records").GetInt32());
         Assert.Matches("1 topic, 1 record", (await CliRun.OfAsync("backup", Backup, "--check")).Ok().Output);
     }
 
     [Fact]
-    public async Task Backup_fails_without_any_permission_and_says_if_it_may_not_export_users()
+    public async Task Backup_fails_until_the_user_has_each_permission_that_it_names()
     {
         var blind = await AsNightAsync("backup FOLDER");
         Assert.Equal(1, blind.ExitCode);
@@ -86,19 +87,39 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "acls allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "acls allow night describe-configs --topic orders")).Ok();
 
-        Assert.Contains(
-            "ACLs are not backed up: that needs Describe", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("ACLs (Describe on the cluster", await DeniedAsync(), StringComparison.Ordinal);
+        Assert.Contains("lacks any delayed", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error);
+        Assert.Contains("warning: NOT backed up: ACLs", (await AsNightAsync("backup FOLDER --skip-denied")).Ok().Error);
+        (await CliRun.OfAsync("backup", Backup, "--check")).Ok();
         Assert.Contains(
             "needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
 
-        (await AsAdminAsync(_source, "acls allow night describe --cluster")).Ok();
-        var described = (await AsNightAsync("backup FOLDER")).Ok();
-        Assert.DoesNotContain("warning", described.Error, StringComparison.Ordinal);
-        Assert.Contains("users are not backed up: that needs Alter", described.Error, StringComparison.Ordinal);
+        (string Lacks, string Grant)[] steps =
+        [
+            ("any topics that this user does not see", "reader --topic * --group *"),
+            ("quotas (DescribeConfigs", "describe-configs --cluster"),
+            ("any groups that this user does not see", "describe-configs --topic * --group *"), ("users (Alter", "alter --cluster"),
+        ];
+        (await AsAdminAsync(_source, "acls allow night describe-configs --topic __audit")).Ok();
+        foreach (var (lacks, grant) in steps)
+        {
+            Assert.Contains(lacks, await DeniedAsync(), StringComparison.Ordinal);
+            (await AsAdminAsync(_source, $"acls allow night {grant}")).Ok();
+        }
+
+        Assert.DoesNotContain("warning", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+
+        async Task<string> DeniedAsync()
+        {
+            var run = await AsNightAsync("backup FOLDER");
+            Assert.Equal(1, run.ExitCode);
+            Assert.Contains("error: the backup is incomplete", run.Error, StringComparison.Ordinal);
+            return run.Error;
+        }
     }
 
     [Fact]
-    public async Task Pending_delayed_records_need_a_permission_on_the_cluster_and_a_backup_without_it_warns()
+    public async Task Pending_delayed_records_need_a_permission_on_the_cluster_and_a_backup_without_it_fails()
     {
         (await AsAdminAsync(_source, "produce orders --header deliver-after=1h", "embargoed\n")).Ok();
         (await AsAdminAsync(_source, "acls allow night all --topic orders")).Ok();
@@ -110,14 +131,15 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         await using var target = await BrokerNode.StartAsync();
         var plan = await CliRun.OfAsync(
             "migrate", "plan", "--from", _source.Bootstrap, "--source-config", _folder["night.properties"], "-b", target.Bootstrap);
-        var without = (await AsNightAsync("backup FOLDER")).Ok();
+        var without = await AsNightAsync("backup FOLDER --topics orders --groups ");
         (await AsAdminAsync(_source, "acls allow night describe-configs --cluster")).Ok();
 
         Assert.Equal(SessionError.NotAllowed, refused.Error);
         Assert.Matches("orders .* blocked .*DescribeConfigs on that cluster", plan.Output);
         Assert.Contains("NOT in the backup", without.Error, StringComparison.Ordinal);
-        Assert.Contains("needs DescribeConfigs on the cluster", without.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("delayed", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("erasures (DescribeConfigs on the cluster)", without.Error, StringComparison.Ordinal);
+        Assert.Equal(1, without.ExitCode);
+        Assert.DoesNotContain("delayed", (await AsNightAsync("backup FOLDER --topics orders --groups ")).Ok().Error);
     }
 
     [Fact]
@@ -153,9 +175,10 @@ public sealed class BackupOfSecuredTests : IAsyncLifetime, IDisposable
         Assert.Contains(
             "left topics out (payments)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error,
             StringComparison.Ordinal);
-        Assert.Contains("warning: group billing is NOT backed up", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("NOT backed up: the offsets of group billing", pruned.Error, StringComparison.Ordinal);
         Assert.Contains("topic old is gone", pruned.Error, StringComparison.Ordinal);
-        Assert.Equal(1, (await AsNightAsync("backup FOLDER --topics orders --json")).Ok().Json[^1].GetProperty("groups").GetInt32());
+        var visible = (await AsNightAsync("backup FOLDER --topics orders --skip-denied --json")).Ok();
+        Assert.Equal(1, visible.Json[^1].GetProperty("groups").GetInt32());
         (await AsAdminAsync(_source, "restore FOLDER --topics payments --prefix old-")).Ok();
         Assert.Equal(["c"], (await AsAdminAsync(_source, "consume old-payments")).Ok().Lines);
         (await AsAdminAsync(_source, "backup FOLDER --topics payments")).Ok();

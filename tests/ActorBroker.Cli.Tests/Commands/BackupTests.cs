@@ -77,7 +77,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Next_backup_adds_new_records_and_reports_those_deleted_in_between()
+    public async Task Next_backup_adds_new_records_and_fails_once_for_those_deleted_in_between()
     {
         await _fixture.CreateAsync("grows", 1, "a");
         (await _fixture.BackUpAsync()).Ok();
@@ -86,9 +86,10 @@ public sealed class BackupTests : IAsyncLifetime
         await _fixture.AppendAsync("grows", 1, CompressionCodec.None, "x");
         await _fixture.Admin.DeleteRecordsAsync(new("grows", 0), new Offset(3));
 
-        var second = (await _fixture.BackUpAsync("--json")).Ok();
+        var second = await _fixture.BackUpAsync();
 
-        Assert.Equal(2, Number(second, "records"));
+        Assert.Equal(1, second.ExitCode);
+        Assert.Contains("error: the backup lacks records of grows", second.Error, StringComparison.Ordinal);
         Assert.Contains("grows-0: offsets 1 to 2 are not in the backup", second.Error, StringComparison.Ordinal);
         Assert.Equal(0, Number((await _fixture.BackUpAsync("--json")).Ok(), "records"));
         (await _fixture.RestoreAsync()).Ok();
@@ -335,7 +336,7 @@ public sealed class BackupTests : IAsyncLifetime
     public async Task Restore_that_lacks_only_settings_changes_nothing_else()
     {
         await _fixture.CreateAsync("a", 1, "1", "2");
-        await _fixture.Admin.AlterConfigsAsync("a", new Dictionary<string, string> { ["retention.ms"] = "123456789" });
+        await _fixture.Admin.AlterConfigsAsync("a", new Dictionary<string, string> { ["retention.ms"] = "1234567890000" });
         await _fixture.Admin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(1) });
         (await _fixture.BackUpAsync()).Ok();
         // Let the first config change pass: it makes the restored topic writable. Refuse the second, which applies the final settings.
@@ -350,7 +351,7 @@ public sealed class BackupTests : IAsyncLifetime
         Assert.Empty(await _fixture.RestoredValuesAsync("a"));
         Assert.Equal(2, await _fixture.Target.CommittedAsync("reader", "a"));
         Assert.Equal(
-            "123456789", (await _fixture.TargetAdmin.DescribeConfigsAsync("a")).Single(setting => setting.Name == "retention.ms").Value);
+            "1234567890000", (await _fixture.TargetAdmin.DescribeConfigsAsync("a")).Single(each => each.Name == "retention.ms").Value);
     }
 
     [Fact]

@@ -80,17 +80,17 @@ public sealed class ShareGroupsTests(BrokerFixture broker) : IClassFixture<Broke
     }
 
     [Fact]
-    public async Task A_backup_names_the_share_groups_that_it_lacks()
+    public async Task A_restored_share_group_keeps_its_backlog()
     {
         await using var fixture = await BackupFixture.StartAsync();
         await fixture.CreateAsync("jobs", 1, "a");
         await CreateGroupAsync(fixture.Source);
 
-        var backup = (await fixture.BackUpAsync()).Ok();
+        (await fixture.BackUpAsync()).Ok();
         (await fixture.RestoreAsync()).Ok();
 
-        Assert.Contains("share group q is NOT backed up", backup.Error, StringComparison.Ordinal);
-        Assert.Empty(await fixture.TargetAdmin.ListGroupsAsync());
+        var (start, lag) = (await fixture.TargetAdmin.ShareGroupOffsetsAsync("q"))[new("jobs", 0)];
+        Assert.Equal((0, 1), (start.Value, lag));
     }
 
     private static async Task CreateGroupAsync(BrokerNode node) =>

@@ -354,7 +354,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             ResourceType = resource.ResourceType,
             ResourceName = resource.ResourceName,
-            Configs = resource.ResourceType == 4 && !IsApacheKafka
+            Configs = resource is { ResourceType: 4, ResourceName: not "" } && !IsApacheKafka
                 ? [new()
                 {
                     Name = "broker.drain",

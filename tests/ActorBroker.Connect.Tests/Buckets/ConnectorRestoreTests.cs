@@ -66,6 +66,45 @@ public sealed class ConnectorRestoreTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Connectors_of_a_backup_come_back_paused_and_neither_repeat_nor_skip_records()
+    {
+        var (backup, lines) = (Path.Combine(_folder.Path, "backup"), Path.Combine(_files.Path, "orders.jsonl"));
+        await using var source = await BrokerNode.StartAsync();
+        await using var target = await BrokerNode.StartAsync();
+        await File.WriteAllTextAsync(lines, "{\"item\":\"a\"}\n");
+        await using (var old = new ConnectHarness(source.Bootstrap))
+        await using (StartWorker(old))
+        {
+            await old.CreateAsync("tail", "files", $"from={lines}", "topic=orders");
+            await old.ReadAsync("orders", 1);
+            var sink = await old.CreateAsync("copy", "sql", "topics=orders", $"to=sqlite:{Database}");
+            await old.Catalog.PutAsync(new("shop", "postgres", ConnectHarness.Settings("tables=*")) { Goal = ConnectorGoal.Pause });
+            await Eventually.TrueAsync(
+                async () => (await old.Catalog.ReadPositionsAsync(sink)).ContainsKey("orders-0"), ConnectHarness.TimeLimit);
+            await _harness.RunAsync(source, $"backup {backup}");
+        }
+
+        await using var restored = new ConnectHarness(target.Bootstrap);
+        await restored.Catalog.PutAsync(new("own", "http", ConnectHarness.Settings("topics=x")) { Goal = ConnectorGoal.Pause });
+        var report = (await _harness.RunAsync(target, $"restore {backup}")).Error;
+
+        Assert.Matches("postgres connector shop is paused.*takes a new snapshot", report);
+        var connectors = (await restored.Catalog.ListAsync()).Values;
+        Assert.Equal(
+            ["copy Pause", "own Pause", "shop Pause", "tail Pause"], connectors.Select(each => $"{each.Name} {each.Goal}").Order());
+        await using var worker = StartWorker(restored);
+        await File.AppendAllTextAsync(lines, "{\"item\":\"b\"}\n");
+        await _harness.RunAsync(target, "connect resume copy");
+        await _harness.RunAsync(target, "connect resume tail");
+        await Eventually.GetAsync(ItemsAsync, items => items == "a,b", ConnectHarness.TimeLimit);
+        Assert.Equal(2, (await restored.ReadAsync("orders", 2)).Count);
+        var status = await restored.StatusAsync(
+            (await restored.Catalog.ListAsync())["copy"], each => each is { Lag.Amount: 0, Records: > 0 });
+        Assert.Equal((1, null), (status.Records, status.Lag!.Alarm));
+    }
+
+    [Fact]
     public async Task Connectors_without_a_snapshot_are_reported()
     {
         var lost = await _harness.StartAsync();

@@ -22,13 +22,17 @@ internal sealed class BackupCommand
         "--prune", "Remove data of the selected topics that the cluster has deleted.");
     private readonly Option<bool> _check = OptionFactory.Flag("--check", "Verify the backup's checksums, without a cluster.");
     private readonly Option<bool> _noSecurity = OptionFactory.Flag("--no-security", "Leave out users, ACLs and quotas, as --topics does.");
+    private readonly Option<bool> _noTables = OptionFactory.Flag(
+        "--no-tables", "Leave out the topics' tables. The backup keeps any earlier copies.");
+    private readonly Option<bool> _skipDenied = OptionFactory.Flag(
+        "--skip-denied", "Succeed without the settings, groups and delayed records that this user may not read.");
 
     public static Command Create(CliIo io)
     {
         var it = new BackupCommand();
-        return new Command("backup", "Back up topics and committed offsets to a directory or an object store.")
+        return new Command("backup", "Back up topics, tables, groups and connectors to a directory or an object store.")
         {
-            it._folder, it._topics, it._groups, it._prune, it._check, it._noSecurity,
+            it._folder, it._topics, it._groups, it._prune, it._check, it._noSecurity, it._noTables, it._skipDenied,
         }.WithAction(io, it.RunAsync);
     }
 
@@ -43,15 +47,23 @@ internal sealed class BackupCommand
         if (damage.Count > 0)
         {
             throw new CliException(
-                $"the backup in '{folder.Path}' is damaged in {MessageFormat.Count(damage.Count, "partition")}, named above");
+                $"the backup in '{folder.Path}' is damaged in {MessageFormat.Count(damage.Count, "place")}, named above");
         }
 
-        var contents = $"{MessageFormat.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
+        var tables = folder.Catalog!.Topics.Count(topic => topic.Table is not null);
+        var contents = $"{MessageFormat.Count(folder.Catalog.Topics.Count, "topic")}, {read.Summary}"
+            + (tables == 0 ? "" : $", {MessageFormat.Count(tables, "table")}");
         if (folder.Catalog.Ended is null)
         {
             throw new CliException(
                 $"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics "
                     + $"completes it. What is there is undamaged: {contents}");
+        }
+
+        if (folder.Catalog.Omitted is [_, ..] omitted)
+        {
+            throw new CliException($"the backup in '{folder.Path}' lacks {string.Join("; ", omitted)}: grant that, and back up again. "
+                + $"What is there is undamaged: {contents}");
         }
 
         context.Report(
@@ -62,6 +74,7 @@ internal sealed class BackupCommand
                 ["cluster"] = folder.Catalog.Cluster,
                 ["begun"] = folder.Catalog.Begun,
                 ["topics"] = folder.Catalog.Topics.Count,
+                ["tables"] = tables,
                 ["records"] = read.Records,
                 ["bytes"] = read.Bytes,
             });
@@ -75,16 +88,33 @@ internal sealed class BackupCommand
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
         var pendingDelayed = await PendingDelayedRecords.CountAsync(context.Admin, context.Cancellation);
         using var admin = context.RetryingAdmin();
-        var run = new BackupRun(admin, folder, context.Io.ForBackup(), admin.Options.RequestTimeout);
-        var topics = await run.RunAsync(
-            new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune),
-            context.Cancellation)
-            .WithAdvice($"what was copied is in '{folder.Path}', and {ResumeAdvice}");
-        if (context.Get(_topics) is null && !context.Get(_noSecurity))
+        var run = new BackupRun(admin, folder, context.Io.ForBackup(), admin.Options.RequestTimeout)
         {
-            await SecurityBackup.TakeAsync(admin, folder, context.Io.Error.WriteLine, context.Cancellation);
+            Manifests = context.Get(_noTables) ? null : new ManifestReader(),
+        };
+        var (topicNames, groupNames) = (new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)));
+        var topics = await run.RunAsync(topicNames, groupNames, context.Get(_prune), context.Cancellation)
+            .WithAdvice($"what was copied is in '{folder.Path}', and {ResumeAdvice}");
+        List<string> denied = [.. run.Denied];
+        await HiddenNames.ProbeAsync(admin, topicNames, groupNames, denied.Add, context.Cancellation);
+        await SettingsBackup.TakeAsync(admin, folder, groupNames, denied.Add, context.Cancellation);
+        if (topicNames.IsAll && !context.Get(_noSecurity))
+        {
+            await SecurityBackup.TakeAsync(admin, folder, context.Io.Error.WriteLine, denied.Add, context.Cancellation);
         }
 
+        folder.Catalog!.Omitted = context.Get(_skipDenied) ? [] : denied;
+        folder.Save();
+        foreach (var each in denied) await context.Io.WarnAsync($"NOT backed up: {each}");
+        await RequireTopicsAsync(context, run, topics);
+        var missing = run.HasDelayed ? 0 : await WarnOfDelayedAsync(context, topics, pendingDelayed);
+        RequireRest(run, folder.Catalog.Omitted.Count);
+        Report(context, folder, run, topics.Count, missing);
+    }
+
+    /// <summary>Fails if a topic is missing from the backup.</summary>
+    private async Task RequireTopicsAsync(CommandContext context, BackupRun run, IReadOnlyList<BackedUpTopic> topics)
+    {
         var kept = $"The folder keeps what it had of these, and has {MessageFormat.Count(topics.Count, "other topic")}: "
             + $"{run.Progress.Summary} new";
         if (run.Offline.Count > 0)
@@ -117,19 +147,52 @@ internal sealed class BackupCommand
 
             await context.Io.WarnAsync(Nothing);
         }
+    }
 
-        var missing = run.HasDelayed ? 0 : await WarnOfDelayedAsync(context, topics, pendingDelayed);
+    /// <summary>Fails if the backup lacks anything else that the user has not left out.</summary>
+    private static void RequireRest(BackupRun run, int denials)
+    {
+        if (run.Tables is { Failures: { Count: > 0 } failures })
+        {
+            throw new CliException(
+                $"NOT backed up: {string.Join("; ", failures.Select(each => $"the table of {each.Key.Name} ({each.Value})"))}. All records "
+                + "are backed up, and the folder keeps what it had of the tables. Fix that and repeat the command, or add --no-tables");
+        }
+
+        if (denials > 0)
+        {
+            throw new CliException("the backup is incomplete, as this user lacks the permissions named above. `actorbroker acls allow` "
+                + "grants them, and --skip-denied accepts a backup without them");
+        }
+
+        if (run.Expired.Count > 0)
+        {
+            throw new CliException($"the backup lacks records of {string.Join(", ", run.Expired)}, which the cluster has deleted since the "
+                + "last run. It has everything else. Back up more often, raise the retention, or accept that with --prune");
+        }
+    }
+
+    /// <param name="missing">The number of pending delayed records that are left out; null if it is unknown.</param>
+    private static void Report(CommandContext context, BackupFolder folder, BackupRun run, int topics, long? missing)
+    {
+        var (tables, copied) = (run.Tables?.Count ?? 0, run.Tables?.Copied ?? default);
         context.Report(
-            $"backed up {MessageFormat.Count(topics.Count, "topic")}: {run.Progress.Summary} "
-                + $"new{(missing > 0 ? $"; without {MessageFormat.Count(missing.Value, "waiting record")}" : "")}",
+            $"backed up {MessageFormat.Count(topics, "topic")}: {run.Progress.Summary} new"
+                + (tables == 0 ? "" : $"; {MessageFormat.Count(tables, "table")}: {MessageFormat.Count(copied.DataFiles, "data file")}, "
+                    + $"{MessageFormat.Size(copied.Bytes)} new")
+                + (missing > 0 ? $"; without {MessageFormat.Count(missing.Value, "waiting record")}" : ""),
             new()
             {
                 ["folder"] = folder.Path,
                 ["cluster"] = folder.Catalog!.Cluster,
-                ["topics"] = topics.Count,
+                ["topics"] = topics,
                 ["groups"] = folder.Catalog.Groups.Count,
                 ["records"] = run.Progress.Records,
                 ["bytes"] = run.Progress.Bytes,
+                ["tables"] = tables,
+                ["tableFiles"] = copied.Files,
+                ["tableDataFiles"] = copied.DataFiles,
+                ["tableBytes"] = copied.Bytes,
                 ["seconds"] = Math.Round(run.Progress.Elapsed.TotalSeconds, 3),
                 ["waiting"] = missing,
             });
