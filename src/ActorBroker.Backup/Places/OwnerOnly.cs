@@ -4,16 +4,16 @@ namespace ActorBroker.Backup;
 /// permissions of their folder.</summary>
 internal static class OwnerOnly
 {
-    private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite, FolderMode = FileMode | UnixFileMode.UserExecute;
+    private const UnixFileMode OfFile = UnixFileMode.UserRead | UnixFileMode.UserWrite, OfFolder = OfFile | UnixFileMode.UserExecute;
 
     public static FileStream Open(string path, FileStreamOptions options)
     {
-        if (!OperatingSystem.IsWindows() && options.Mode != System.IO.FileMode.Open) options.UnixCreateMode = FileMode;
+        if (!OperatingSystem.IsWindows() && options.Mode != FileMode.Open) options.UnixCreateMode = OfFile;
         return new(path, options);
     }
 
     public static void CreateFolder(string path) =>
-        _ = OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, FolderMode);
+        _ = OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, OfFolder);
 
     /// <summary>Takes all permissions from the group and from others, also below a folder. It follows no link below it.</summary>
     public static void Restrict(FileSystemInfo entry)

@@ -108,12 +108,12 @@ public sealed class BackupDefaultsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false), InlineData(true)]
-    public async Task Erasure_is_restored_at_its_offset_also_after_the_cluster_has_deleted_it(bool wasKilled)
+    [InlineData(true, false), InlineData(false, false), InlineData(false, true)]
+    public async Task Erasure_is_restored_at_its_offset_also_after_the_cluster_has_deleted_it(bool isIndexed, bool wasKilled)
     {
         await _fixture.Admin.CreateTopicAsync(new NewTopic("users", 1, Configs: new Dictionary<string, string>
         {
-            [KeyNames.Index] = "true",
+            [KeyNames.Index] = isIndexed ? "true" : "false",
             ["retention.ms"] = "-1",
         }));
         await _fixture.AppendAsync("users", 0, CompressionCodec.None, "alice", "bob");

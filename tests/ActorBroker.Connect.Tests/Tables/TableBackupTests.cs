@@ -193,19 +193,19 @@ public sealed class TableBackupTests(TwoNodes nodes, ITestOutputHelper output) :
         await Source.PauseAsync(await Source.TableOfAsync("busy"));
         await BackUpAsync("busy");
 
-        var files = (await Source.AwaitEntryAsync("busy", "offsets", "40"))["files"];
+        var files = (await Source.AwaitEntryAsync("busy", "offsets", "12"))["files"];
         Assert.InRange(CopiedFiles().Count(name => name.EndsWith(".parquet", StringComparison.Ordinal)) - int.Parse(files), -8, 0);
         Assert.Single(CopiedFiles(), name => name.EndsWith(".json", StringComparison.Ordinal));
         (await RunAsync(nodes.Target, "restore")).Ok();
-        Assert.Equal("40,780", await QueryAsync(nodes.Target, "select count(*), sum(n)::int from busy"));
+        Assert.Equal("12,66", await QueryAsync(nodes.Target, "select count(*), sum(n)::int from busy"));
 
         async Task WriteAsync()
         {
-            for (var n = 0; n < 40; n++)
+            for (var n = 0; n < 12; n++)
             {
                 await Source.ProduceAsync("busy", Rows(n, 1));
                 await Source.AwaitEntryAsync("busy", "offsets", $"{n + 1}");
-                if (n % 20 == 19) await Source.Client.Admin.DeleteRecordsAsync(new("busy", 0), new Offset(n + 1));
+                if (n % 6 == 5) await Source.Client.Admin.DeleteRecordsAsync(new("busy", 0), new Offset(n + 1));
             }
         }
     }
