@@ -7,11 +7,11 @@ namespace ActorBroker.Objects;
 /// <see cref="StoredTables.Restores"/>. Nothing is kept between requests, so each can go to any node.</remarks>
 internal sealed partial class TableFiles(IObjectStore store, string connector)
 {
-    /// <summary>The most that one request reads or writes.</summary>
-    public const int PartBytes = 4 << 20;
+    /// <summary>The most that one request reads or writes. By default, a node takes no request above 4 MiB.</summary>
+    public const int PartBytes = 2 << 20;
 
     /// <summary>Together 1 GiB, which is the largest file that a table's writer reads.</summary>
-    public const int PartsMax = 256;
+    public const int PartsMax = 512;
 
     private string Folder => $"{StoredTables.Root}/{connector}";
 
