@@ -16,7 +16,7 @@ namespace ActorBroker.Backup;
 /// topics.</remarks>
 /// <param name="restored">The topics that this backup has restored into the cluster.</param>
 internal sealed class RestoredConnectors(
-    BrokerClient client, BackupFolder folder, IReadOnlyList<RestoredTopic> restored, Action<string> report)
+    BrokerClient client, BackupFolder folder, List<RestoredTopic> restored, Action<string> report)
 {
     /// <param name="descriptions">A topic for which <see cref="ConnectorTopicNames.IsDescriptions"/> is true.</param>
     /// <returns>The number of added connectors.</returns>

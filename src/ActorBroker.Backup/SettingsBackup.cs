@@ -3,7 +3,6 @@ using ActorBroker.Client;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Backup;
 

@@ -113,7 +113,7 @@ internal sealed record SourceCluster(
         TopicDescription topic,
         IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> settings,
         IReadOnlyDictionary<TopicPartition, FoundOffset> starts,
-        IReadOnlyDictionary<TopicPartition, FoundOffset> ends)
+        Dictionary<TopicPartition, FoundOffset> ends)
     {
         var known = settings.GetValueOrDefault(topic.Name) ?? [];
         return new SourceTopic(topic.Name, topic.Id, topic.ReplicationFactor(), [.. topic.Numbers().Select(number => (
