@@ -7,7 +7,7 @@ using ActorBroker.Simulation.Scripts;
 
 namespace ActorBroker.Simulation.Steps;
 
-/// <summary>Erases keys or single records, and searches all disks and the bucket for their values. The model checks that the other records stay.</summary>
+/// <summary>Erases keys or records, and searches all disks and the bucket for their values. The model checks the others.</summary>
 internal sealed class ErasureSteps(ScriptContext run)
 {
     /// <summary>After a failover, the bucket is swept again half a minute later.</summary>

@@ -33,7 +33,7 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
     private ErasureRefused? Add(KeyHash key)
     {
         var isKnown = keys.Index.TryFindLast(key, EntryFilter.Written, out var last);
-        if (isKnown && WhyUnsettled(last) is { } unsettled) return unsettled;
+        if (isKnown && WhyUnstable(last) is { } unstable) return unstable;
 
         var end = Log.StagedEnd.Value;
         if (command.ThroughVersion < long.MaxValue)
@@ -53,7 +53,7 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
     private ErasureRefused? KeepVersion(KeyHash key)
     {
         if (!keys.Index.TryFindLast(key, EntryFilter.Written, out var last)) return null;
-        if (WhyUnsettled(last) is { } unsettled) return unsettled;
+        if (WhyUnstable(last) is { } unstable) return unstable;
 
         // An erasure of the key that is not committed yet must not be undone.
         _draft.Add(key, last.Version, Written(key.ErasedEnd()), Written(key.ErasedVersion()));
@@ -62,7 +62,7 @@ internal sealed class KeyEraser(IPartitionView actor, LeaderState leader, KeyedL
         long Written(KeyHash pseudoKey) => keys.Index.TryFindLast(pseudoKey, EntryFilter.Written, out var entry) ? entry.Version : 0;
     }
 
-    private ErasureRefused? WhyUnsettled(KeyEntry last) => keys.Index.State.IsOpen(last)
+    private ErasureRefused? WhyUnstable(KeyEntry last) => keys.Index.State.IsOpen(last)
         ? Refusal("a key has a record in an open transaction")
         : VersionStamper.WhyProvisional(keys, last) is { } why ? Refusal(why) : null;
 
