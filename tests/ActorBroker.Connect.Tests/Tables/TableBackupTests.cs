@@ -188,7 +188,7 @@ public sealed class TableBackupTests(TwoNodes nodes, ITestOutputHelper output) :
     {
         await Source.CreateTableTopicAsync("busy", 1, "table.snapshot.retention.ms=0", "table.cleanup.delay.ms=100");
         var writing = WriteAsync();
-        while (!writing.IsCompleted) await BackUpAsync("busy", "--prune");
+        await Eventually.GetAsync(() => BackUpAsync("busy", "--prune"), _ => writing.IsCompleted, ConnectHarness.TimeLimit);
         await writing;
         await Source.PauseAsync(await Source.TableOfAsync("busy"));
         await BackUpAsync("busy");
