@@ -132,15 +132,7 @@ internal sealed class BackupRun(
         update.Groups(source.Groups, copied, groups, source.ShareGroups);
         Tables?.Commit(copied);
         (Offline, Expired) = (source.Offline, mustPrune ? [] : [.. _gaps.Where(IsExpired).Select(gap => gap.Part.Topic.Name).Distinct()]);
-        foreach (var topic in copied.Where(topic => Tables?.Failures.ContainsKey(topic) != true))
-        {
-            topic.AsOf = catalog.Begun;
-            catalog.Unfinished.Remove(topic.Name);
-        }
-
-        catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
-        catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
-        folder.Save();
+        End(catalog, copied, source, hidden);
         delayed.ForEach(each => each.DeleteReplaced());
         Tables?.DeleteUnused();
         if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
@@ -156,6 +148,20 @@ internal sealed class BackupRun(
         folder.Catalog!.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
         return chosen;
+    }
+
+    /// <summary>Marks the copied topics as finished, except those whose table has failed.</summary>
+    private void End(BackupCatalog catalog, BackedUpTopic[] copied, SourceCluster source, HiddenNames hidden)
+    {
+        foreach (var topic in copied.Where(topic => Tables?.Failures.ContainsKey(topic) != true))
+        {
+            topic.AsOf = catalog.Begun;
+            catalog.Unfinished.Remove(topic.Name);
+        }
+
+        catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
+        catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
+        folder.Save();
     }
 
     /// <returns>Whether any topic can have a table.</returns>
