@@ -6,18 +6,15 @@ using static ActorBroker.Query.SqlEngine;
 
 namespace ActorBroker.Query;
 
-/// <summary>Fails a query that reads a value which a database's update has omitted and the table does not have. Its cell is null, so a
-/// result would be wrong. Other columns and other rows can still be read.</summary>
+/// <summary>Fails a query that reads a cell which is null although its field has a value: one that a database's update has omitted, or
+/// that a column of a type which the user has not declared cannot hold. Other columns and other rows can still be read.</summary>
 internal static class UnknownValues
 {
     /// <param name="columns">With the names that they have in the view.</param>
     public static string Guard(SqlEngine engine, string view, IReadOnlyList<Column> columns, TableWriter table)
     {
-        if (table.State is not { Latest: not null, Alarms.Cells: not null }
-            || columns.FirstOrDefault(column => column.Source == CellErrors.Source) is not { } errors)
-        {
-            return view;
-        }
+        if (columns.FirstOrDefault(column => column.Source == CellErrors.Source) is not { } errors) return view;
+        var declared = (TableNames.ParseColumns(table.Metadata.Layout.Columns) ?? []).Select(column => column.Name).ToHashSet();
 
         // DuckDB applies a filter on a guarded column only after the guards, so the other columns get none.
         var tests = string.Join(", ", columns.Select(column => $"bool_or({IsUnknown(column)})::VARCHAR"));
@@ -25,18 +22,27 @@ internal static class UnknownValues
         var guards = string.Join(", ", columns.Where((_, at) => found[at] == "true").Select(Guarded));
         return guards is "" ? view : $"SELECT * REPLACE ({guards}) FROM ({view})";
 
-        string IsUnknown(Column column)
-        {
-            var error = JsonSerializer.Serialize(KeyChanges.UnknownValue(column.Source), JsonText.Options);
-            return $"contains({Identifier(errors.Name)}, {Literal(error)})";
-        }
+        string IsUnknown(Column column) => column.Id <= IcebergSchema.LastRecordColumnId ? "false"
+            : declared.Contains(column.Source) ? IsOmitted(column)
+            : $"({Lists($"{StartOfError(column)}\"")} OR {Lists($"{StartOfError(column)}.")})";
+
+        string IsOmitted(Column column) => Lists(JsonSerializer.Serialize(KeyChanges.UnknownValue(column.Source), JsonText.Options));
+
+        string Lists(string error) => $"contains({Identifier(errors.Name)}, {Literal(error)})";
 
         string Guarded(Column column)
         {
             var name = Identifier(column.Name);
-            var failure = $"topic {table.Metadata.Topic} cannot be queried exactly: an update has omitted an unchanged value of "
-                + $"{column.Source}, and no earlier event has it. Take a snapshot at the source, or add WHERE {errors.Name} IS NULL";
-            return $"CASE WHEN {IsUnknown(column)} THEN error({Literal(failure)}) ELSE {name} END AS {name}";
+            var omitted = Fail($"an update has omitted an unchanged value of {column.Source}, and no earlier event has it. "
+                + "Take a snapshot at the source");
+            var unfit = Fail($"a value of {column.Source} does not fit its column. Read it from {errors.Name}");
+            return $"CASE WHEN {IsOmitted(column)} THEN {omitted} WHEN {IsUnknown(column)} THEN {unfit} ELSE {name} END AS {name}";
         }
+
+        string Fail(string why) =>
+            $"error({Literal($"topic {table.Metadata.Topic} cannot be queried exactly: {why}, or add WHERE {errors.Name} IS NULL")})";
     }
+
+    /// <summary>The JSON of a <see cref="CellError"/>, up to the end of the top-level field's name.</summary>
+    private static string StartOfError(Column column) => $"{{\"field\":{JsonSerializer.Serialize(column.Source, JsonText.Options)[..^1]}";
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Tests.Hosting;
 
@@ -43,6 +44,33 @@ public sealed class TableQueryTests(SecuredNode node)
         Assert.Contains("--catalog", (await node.QueryAsync("clerk", Sql)).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("ends in /iceberg", (await node.QueryAsync("clerk", Sql, "--catalog", node.Url)).Error, StringComparison.Ordinal);
         Assert.Empty((await node.QueryAsync("shop", Sql, catalog)).FailedWith(1).Output);
+    }
+
+    [Fact]
+    public async Task Only_a_declared_type_can_turn_a_value_into_a_null()
+    {
+        await node.CreateTableAsync("dated", "append", ("a", """{"n":1}"""));
+        await Declare("paid:date");
+        await node.CommitAsync("dated", ("b", """{"n":2,"paid":"2026-01-02"}"""), ("c", """{"n":3,"paid":"soon"}"""));
+        Assert.Equal("1", (await node.QueryAsync("admin", "select count(paid) from dated")).Ok().Lines[1]);
+
+        await Declare("n:long");
+        await node.CommitAsync("dated", ("d", """{"n":4}"""));
+
+        var refused = await node.QueryAsync("admin", "select count(paid) from dated");
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("add WHERE _errors IS NULL", refused.Error, StringComparison.Ordinal);
+        Assert.Equal("1", (await node.QueryAsync("admin", "select count(paid) from dated WHERE _errors IS NULL")).Ok().Lines[1]);
+        Assert.Equal("10", (await node.QueryAsync("admin", "select sum(n) from dated")).Ok().Lines[1]);
+
+        async Task Declare(string columns)
+        {
+            await node.Administrator.Admin.AlterConfigsAsync("dated", new Dictionary<string, string> { [TableNames.Columns] = columns });
+
+            // The writer reads its settings before each step, so the second of two commits has them.
+            await node.CommitAsync("dated", ("z", "{}"));
+            await node.CommitAsync("dated", ("z", "{}"));
+        }
     }
 
     [Fact]
