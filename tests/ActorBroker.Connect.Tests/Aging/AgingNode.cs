@@ -9,7 +9,8 @@ namespace ActorBroker.Connect.Tests.Aging;
 
 /// <summary>The node program with its worker and its ingest port, whose time of day a preloaded library moves. So it works with any
 /// release, which ACTORBROKER_PUBLISHED_NODE can name. Needs Linux and gcc.</summary>
-internal sealed class AgingNode : IAsyncDisposable
+/// <param name="shift">How far its time is ahead from the start.</param>
+internal sealed class AgingNode(TimeSpan shift = default) : IAsyncDisposable
 {
     private const string WitnessTopic = "witness";
 
@@ -36,7 +37,12 @@ internal sealed class AgingNode : IAsyncDisposable
     private readonly int _port = FreePorts.Take(), _ingestPort = FreePorts.Take();
     private ChildProcess? _process;
     private ConnectHarness? _harness;
-    private TimeSpan _shift;
+
+    public TimeSpan Shifted { get; private set; } = shift;
+
+    public string Bootstrap => $"127.0.0.1:{_port}";
+
+    public string DataFolder => $"{_folder.Path}/data";
 
     public ConnectHarness Harness => _harness!;
 
@@ -60,8 +66,16 @@ internal sealed class AgingNode : IAsyncDisposable
         await Eventually.TrueAsync(
             () => process.HasExited || process.Output.Contains("ready ", StringComparison.Ordinal), ConnectHarness.TimeLimit);
         Assert.False(process.HasExited, process.Output);
-        _harness = new($"127.0.0.1:{_port}");
+        _harness = new(Bootstrap);
         await Harness.Client.Admin.EnsureTopicAsync(new NewTopic(WitnessTopic, 1));
+    }
+
+    /// <summary>Kills the node, and starts it again.</summary>
+    public async Task RestartAsync()
+    {
+        await Harness.DisposeAsync();
+        await _process!.DisposeAsync();
+        await StartAsync();
     }
 
     /// <summary>Returns once retention has deleted an event that no sink waits for.</summary>
@@ -105,8 +119,8 @@ internal sealed class AgingNode : IAsyncDisposable
     /// <summary>Writes in place, because the node has mapped the file.</summary>
     private void Shift(TimeSpan time)
     {
-        _shift += time;
+        Shifted += time;
         using var file = File.OpenHandle(ShiftFile, FileMode.OpenOrCreate, FileAccess.Write);
-        RandomAccess.Write(file, BitConverter.GetBytes((long)_shift.TotalSeconds), fileOffset: 0);
+        RandomAccess.Write(file, BitConverter.GetBytes((long)Shifted.TotalSeconds), fileOffset: 0);
     }
 }

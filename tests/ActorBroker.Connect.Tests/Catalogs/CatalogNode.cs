@@ -77,14 +77,21 @@ internal static class CatalogNode
         return await QueryAsync(node.Bootstrap, Path.Combine(folder, "it's [a] cache"), [sql, "-F", config, "--format", "csv", .. options]);
     }
 
+    public static Task<CliRun> QueryAsync(string bootstrap, string cache, string[] arguments) =>
+        RunEngineAsync(["query", "-b", bootstrap, "--cache", cache, .. arguments]);
+
     /// <summary>Runs <c>actorbroker-query</c> in this process.</summary>
-    public static async Task<CliRun> QueryAsync(string bootstrap, string cache, string[] arguments)
+    public static async Task<CliRun> RunEngineAsync(string[] arguments)
     {
         using var output = new MemoryStream();
         using var error = new StringWriter { NewLine = "\n" };
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        var io = new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System) { QueryEngine = QueryRun.RunAsync };
-        var exitCode = await CommandLine.RunAsync(["query", "-b", bootstrap, "--cache", cache, .. arguments], io, timeout.Token);
+        var io = new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System)
+        {
+            QueryEngine = QueryRun.RunAsync,
+            TableReader = TableSearch.ReadAsync,
+        };
+        var exitCode = await CommandLine.RunAsync(arguments, io, timeout.Token);
         return new CliRun(exitCode, output.ToArray(), error.ToString());
     }
 

@@ -1,11 +1,9 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Cli;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Connect.Tests.Hosting;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Query;
 
 namespace ActorBroker.Connect.Tests.Catalogs;
 
@@ -120,12 +118,6 @@ public sealed class EraseSearchTests(SecuredNode node)
         var administrators = await File.ReadAllTextAsync(Path.Combine(node.Process.Folder, "client.properties"));
         var users = administrators.Replace("username=admin", $"username={user}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(config, $"{users}basic.auth.user.info={user}:{node.Password}\n");
-
-        using var output = new MemoryStream();
-        using var error = new StringWriter { NewLine = "\n" };
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        var io = new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System) { TableReader = TableSearch.ReadAsync };
-        var exitCode = await CommandLine.RunAsync(["erase", "-b", node.Bootstrap, "-F", config, .. arguments], io, timeout.Token);
-        return new CliRun(exitCode, output.ToArray(), error.ToString());
+        return await CatalogNode.RunEngineAsync(["erase", "-b", node.Bootstrap, "-F", config, .. arguments]);
     }
 }

@@ -17,11 +17,11 @@ internal static class StoredText
 
     /// <returns>The names of the objects that have the text.</returns>
     public static Task<List<string>> FindAsync(MemoryObjectStore store, string text) =>
-        FindAsync(store.Objects.Select(each => (each.Key, each.Value)), text);
+        FindAsync(store.Objects.Select(each => (each.Key, each.Value)), [text]);
 
-    /// <returns>The paths of the files that have the text.</returns>
-    public static Task<List<string>> FindAsync(string folder, string text) =>
-        FindAsync(Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Select(path => (path, ReadIfPresent(path))), text);
+    /// <returns>The paths of the files that have one of the texts.</returns>
+    public static Task<List<string>> FindAsync(string folder, string[] texts) =>
+        FindAsync(Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Select(path => (path, ReadIfPresent(path))), texts);
 
     private static byte[] ReadIfPresent(string path)
     {
@@ -36,13 +36,14 @@ internal static class StoredText
         }
     }
 
-    private static async Task<List<string>> FindAsync(IEnumerable<(string Name, byte[] Content)> files, string text)
+    private static async Task<List<string>> FindAsync(IEnumerable<(string Name, byte[] Content)> files, string[] texts)
     {
-        var wanted = Encoding.UTF8.GetBytes(text);
+        var wanted = Array.ConvertAll(texts, Encoding.UTF8.GetBytes);
         List<string> found = [];
         foreach (var (name, content) in files)
         {
-            if (content.AsSpan().IndexOf(wanted) >= 0 || (await DecodeAsync(content)).AsSpan().IndexOf(wanted) >= 0) found.Add(name);
+            byte[] all = [.. content, .. await DecodeAsync(content)];
+            if (wanted.Any(text => all.AsSpan().IndexOf(text) >= 0)) found.Add(name);
         }
 
         return found;
