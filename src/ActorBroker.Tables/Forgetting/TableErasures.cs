@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Tables.Forgetting;
 

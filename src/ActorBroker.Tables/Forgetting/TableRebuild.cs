@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Running;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Tables.Forgetting;

@@ -37,8 +37,8 @@ internal static class TableEraseBenchmark
             await (await client.Admin.Keys(Topic).EraseAsync(Encoding.ASCII.GetBytes(key))).WaitAsync();
             var (elapsed, after) = (watch.Elapsed, Directory.GetFiles(folder, "*.parquet"));
             Console.WriteLine($"{key}, in one of {rows:N0} rows: gone after {elapsed.TotalSeconds:0.0} s and "
-                + $"{(fleet[fleet.Ids[0]].Cpu - cpu).TotalSeconds:0.0} CPU s; {after.Except(before).Count()} of {after.Length} files are new, "
-                + $"in a table of {after.Sum(path => new FileInfo(path).Length) / 1_000_000} MB");
+                + $"{(fleet[fleet.Ids[0]].Cpu - cpu).TotalSeconds:0.0} CPU s; {after.Except(before).Count()} of {after.Length} files "
+                + $"are new, in a table of {after.Sum(path => new FileInfo(path).Length) / 1_000_000} MB");
         }
 
         await system.Terminate();

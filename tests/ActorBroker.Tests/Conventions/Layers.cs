@@ -37,7 +37,7 @@ public static class Layers
                 "Search", "Sql", "Stores", "Redis", "MongoDb", "Scan", "Testing"],
         ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs", "Validation"],
         ["ActorBroker.Persistence"] = ["Storage", "Journal", "Snapshots", "Queries", "Import"],
-        ["ActorBroker.Tables"] = ["Catalogs"],
+        ["ActorBroker.Tables"] = ["Forgetting", "Catalogs"],
         ["ActorBroker.Streams"] = ["State", "Tasks", "Windows", "Processors", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Metrics", "Http", "Records", "Api"],
     };

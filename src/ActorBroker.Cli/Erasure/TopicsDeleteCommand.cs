@@ -1,9 +1,10 @@
 using System.CommandLine;
 using ActorBroker.Backup.Trash;
+using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Client;
 
-namespace ActorBroker.Cli.Commands.Topics;
+namespace ActorBroker.Cli.Erasure;
 
 /// <summary><c>topics delete NAME</c></summary>
 internal sealed class TopicsDeleteCommand
