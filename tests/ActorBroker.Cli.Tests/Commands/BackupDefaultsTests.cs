@@ -1,6 +1,7 @@
 using ActorBroker.Backup;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
@@ -147,6 +148,6 @@ public sealed class BackupDefaultsTests : IAsyncLifetime
     private async Task<string?> SettingAsync(string topic, string name) =>
         (await _fixture.TargetAdmin.DescribeConfigsAsync(topic)).Single(setting => setting.Name == name).Value;
 
-    private Task SetDefaultAsync(string name, string value) => _fixture.Admin.AlterResourceAsync(
+    private Task<IncrementalAlterConfigsResponse> SetDefaultAsync(string name, string value) => _fixture.Admin.AlterResourceAsync(
         ConfigAdmin.NodeResource, "", "not set", new Dictionary<string, string> { [name] = value }, null, false, null, default);
 }

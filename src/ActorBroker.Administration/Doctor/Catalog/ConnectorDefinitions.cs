@@ -47,11 +47,11 @@ internal static class ConnectorDefinitions
 
         For a replication slot that holds back too much, get the connector running before the database drops the slot.
 
-        For a table's cells that did not fit, read the column `_errors`, and produce those rows again. For its dead letters, read
-        `NAME-dead-letters`. These alarms end with the last such row, or after a day.
+        For a table's cells that did not fit, read the column `_errors`, and produce those rows again. That alarm ends with the last
+        such row, or after a day.
 
         For a table with a known loss or a changed layout, `actorbroker connect offsets NAME --reset` rebuilds it from what the topic
-        still has. `actorbroker connect accept NAME` keeps it as it is, and ends the alarm about a loss.
+        still has, unless that loses rows. `actorbroker connect accept NAME` keeps it as it is, and ends the alarm about a loss.
         """)
     { Alerts = ["ConnectorAlarm"] };
 

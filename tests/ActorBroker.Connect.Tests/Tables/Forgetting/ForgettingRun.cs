@@ -136,7 +136,7 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
     }
 
     /// <summary>Waits until the current files have neither expired nor deleted rows.</summary>
-    private Task AwaitRewritesAsync(string topic) => Eventually.GetAsync(
+    private Task<int> AwaitRewritesAsync(string topic) => Eventually.GetAsync(
         () => StoredRowsAsync(topic), rows => rows == _model.RowsOf(topic).Count(), ConnectHarness.TimeLimit);
 
     private async Task<int> StoredRowsAsync(string topic)

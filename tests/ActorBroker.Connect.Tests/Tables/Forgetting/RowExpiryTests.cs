@@ -74,6 +74,6 @@ public sealed class RowExpiryTests
         Assert.Contains("-1, or from 1000", refused.Error, StringComparison.Ordinal);
     }
 
-    private static Task AwaitGoneAsync(ForgettingHarness it, string text) =>
+    private static Task<string> AwaitGoneAsync(ForgettingHarness it, string text) =>
         Eventually.GetAsync(async () => string.Join(' ', await it.FindAsync(text)), found => found.Length == 0, ConnectHarness.TimeLimit);
 }
