@@ -1,6 +1,6 @@
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Client.Connectors;
 using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Tests.Hosting;
 
