@@ -24,7 +24,10 @@ internal static class UnknownValues
 
         string IsUnknown(Column column) => column.Id <= IcebergSchema.LastRecordColumnId ? "false"
             : declared.Contains(column.Source) ? IsOmitted(column)
-            : $"({Lists($"{StartOfError(column)}\"")} OR {Lists($"{StartOfError(column)}.")})";
+            : $"({IsOmitted(column)} OR {HasValue(column)} OR {Lists($"{StartOfError(column)}.")})";
+
+        // The error of an unreadable record has no value, and is not that of a field which has the same name.
+        string HasValue(Column column) => Lists($"{StartOfError(column)}\",\"value\":\"");
 
         string IsOmitted(Column column) => Lists(JsonSerializer.Serialize(KeyChanges.UnknownValue(column.Source), JsonText.Options));
 

@@ -11,10 +11,9 @@ namespace ActorBroker.Tables;
 /// <summary>The connector of one topic's table. Its settings name that topic, and the table that a rebuild may discard.</summary>
 internal sealed class TableConnector(ConnectorContext context, TableContext tableContext) : SelfRunningConnector
 {
-    private const string TopicSetting = "topic", TopicIdSetting = "topic-id";
     private const string Explanation = $"nodes create this connector for a topic with {TableNames.Enable}=true";
-    private readonly string _topic = context.Settings.Text(TopicSetting, Explanation);
-    private readonly Guid _topicId = Guid.Parse(context.Settings.Text(TopicIdSetting, Explanation));
+    private readonly string _topic = context.Settings.Text(TableNames.TopicSetting, Explanation);
+    private readonly Guid _topicId = Guid.Parse(context.Settings.Text(TableNames.TopicIdSetting, Explanation));
     private readonly TableRebuild _rebuild = new(tableContext, context, context.Settings.OptionalText(TableRebuild.DiscardSetting));
 
     public static ConnectOptions AddTo(ConnectOptions options, TableContext? tableContext) =>
@@ -30,7 +29,7 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         var existing = await catalog.Descriptions.ReadAsync(waitsForTransactions: true, ct);
         foreach (var (topic, id) in topics.Where(topic => !existing.ContainsKey(TableNames.ConnectorOf(topic.Name, topic.Id))))
         {
-            var settings = new Dictionary<string, string> { [TopicSetting] = topic, [TopicIdSetting] = $"{id}" };
+            var settings = new Dictionary<string, string> { [TableNames.TopicSetting] = topic, [TableNames.TopicIdSetting] = $"{id}" };
 
             await catalog.PutAsync(new(TableNames.ConnectorOf(topic, id), TableNames.Kind, settings) { Lineage = "first" }, ct);
         }

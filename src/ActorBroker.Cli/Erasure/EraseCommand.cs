@@ -3,6 +3,7 @@ using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Records;
 using ActorBroker.Cli.Output;
+using ActorBroker.Client.Links;
 
 namespace ActorBroker.Cli.Erasure;
 
@@ -97,6 +98,12 @@ internal sealed class EraseCommand
         var patterns = context.Get(_topics).Split(',', StringSplitOptions.TrimEntries);
         if (await SearchAsync(context, patterns, selection) is not { } searches) return;
 
+        var orphans = (await OrphanedTable.ListAsync(context)).FindAll(table => LinkOptions.Matches(patterns, table.Topic));
+        foreach (var table in orphans)
+        {
+            await context.Io.WarnAsync($"the table of the purged topic {table.Topic} cannot be searched: {table.DropCommand} drops it");
+        }
+
         var (report, hasFound) = (new ErasureReport(context, selection), searches.Exists(search => search.HasFound));
         var isPlain = patterns is [var topic] && !ErasureTarget.IsPattern(topic) && selection.Fields is [];
         if (!hasFound && (context.Get(_dryRun) || (!isPlain && (selection.Keys is [] || searches.TrueForAll(it => it.Unsearched is [])))))
@@ -111,6 +118,10 @@ internal sealed class EraseCommand
 
         if (!isPlain && !context.Get(_yes)) await ConfirmAsync(context);
         await EraseAsync(context, searches, report);
+        if (orphans is [var first, ..])
+        {
+            throw new CliException($"the table of the purged topic {first.Topic} may still have the records: run {first.DropCommand}");
+        }
     }
 
     /// <returns>Null if the engine has run the command instead, because a table has to be searched.</returns>

@@ -10,6 +10,11 @@ internal sealed class FieldSelector(string path, string value)
 {
     private readonly string _number = CanonicalText.OfNumber(value);
 
+    /// <summary>The other spelling of a whole number, as Python writes a float. A table's text column may hold either one.</summary>
+    private readonly string? _twin = value.EndsWith(".0", StringComparison.Ordinal)
+        ? IsWhole(value[..^2]) ? value[..^2] : null
+        : IsWhole(value) ? $"{value}.0" : null;
+
     public override string ToString() => $"{path}={value}";
 
     /// <summary>Whether a record has the value, or any item of an array at that path has it.</summary>
@@ -42,6 +47,8 @@ internal sealed class FieldSelector(string path, string value)
 
         return false;
     }
+
+    private static bool IsWhole(string text) => text.TrimStart('-') is [not '0', ..] or "0" && text.TrimStart('-').All(char.IsAsciiDigit);
 
     /// <summary>A table stores nested values as JSON text, and so do some sources.</summary>
     private static JsonElement? Embedded(JsonElement text) => TextOf(text) is ['{' or '[' or '"', ..] json
@@ -85,7 +92,8 @@ internal sealed class FieldSelector(string path, string value)
 
     private bool Is(JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.String => TextOf(json) == value || (Embedded(json) is { } inner && Is(inner)),
+        JsonValueKind.String => (TextOf(json) is { } text && (text == value || text == _twin))
+            || (Embedded(json) is { } inner && Is(inner)),
 
         // 007 is no JSON number, so it is another ID than 7.
         JsonValueKind.Number => value is not (['0', >= '0' and <= '9', ..] or ['+', ..])

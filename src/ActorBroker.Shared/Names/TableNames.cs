@@ -10,6 +10,9 @@ internal static class TableNames
     /// <summary>The kind of the connector that writes a table.</summary>
     public const string Kind = "table";
 
+    /// <summary>The settings of that connector.</summary>
+    public const string TopicSetting = "topic", TopicIdSetting = "topic-id";
+
     /// <summary>Topic settings.</summary>
     public const string Enable = "table.enable", Mode = "table.mode", Partitioning = "table.partitioning", Format = "table.format",
         Columns = "table.columns", CommitInterval = "table.commit.interval.ms", SnapshotRetention = "table.snapshot.retention.ms",

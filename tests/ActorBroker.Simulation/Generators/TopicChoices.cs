@@ -68,6 +68,7 @@ internal static class TopicChoices
             "they select the bytes and the schema for the same check as schema.validation.value",
         [@"table\.(partitioning|partition\.by|columns|snapshot\.retention\.ms|cleanup\.delay\.ms)"] =
             "they arrange a table's files and columns, and the model compares raw values",
+        [@"table\.retention\.ms"] = "the model's tables keep all rows, and ForgettingModelTests lets them expire",
     };
 
     private const string Tiered = "remote.storage.enable=true remote.log.upload.interval.ms=700";

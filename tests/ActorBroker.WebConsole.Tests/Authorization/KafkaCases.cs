@@ -140,6 +140,11 @@ internal static class KafkaCases
             new Needs("Delete Topic t"), "DamagedRanges", "IsRepair"),
         new(new DeleteRecordsRequest { Erase = new(), Topics = [new() { Name = "t", Partitions = [new()] }] }, 2,
             new Needs("Delete Topic t"), "Erasure"),
+        new(new DeleteRecordsRequest
+        {
+            Erase = new() { IsAnywhere = true, Records = [new()] },
+            Topics = [new() { Name = "t", Partitions = [new()] }],
+        }, 2, new Needs("Delete Topic t"), "DeletedOrigin"),
         new(new DeleteRecordsRequest { CheckErasure = new(), Topics = [new() { Name = "t", Partitions = [new()] }] }, 2,
             new Needs("Delete Topic t")),
         new(new MetadataRequest { IncludeKeyPartitioners = true, Topics = null }, 9, new Filtered(), "KeyPartitioner"),

@@ -109,7 +109,20 @@ internal sealed class BackupCommand
         await RequireTopicsAsync(context, run, topics);
         var missing = run.HasDelayed ? 0 : await WarnOfDelayedAsync(context, topics, pendingDelayed);
         RequireRest(run, folder.Catalog.Omitted.Count);
+        if (run.Tables is not null) await RequireNoOrphanAsync(context, folder.Catalog, topicNames);
         Report(context, folder, run, topics.Count, missing);
+    }
+
+    /// <summary>Fails if the cluster has the only copy of a table whose topic is gone.</summary>
+    private static async Task RequireNoOrphanAsync(CommandContext context, BackupCatalog catalog, NameFilter topics)
+    {
+        var copied = catalog.Topics.Where(topic => topic.Table is not null).Select(topic => topic.Id).ToHashSet();
+        var orphans = await OrphanedTable.ListAsync(context);
+        if (orphans.Find(table => topics.Matches(table.Topic) && !copied.Contains(table.TopicId)) is { } left)
+        {
+            throw new CliException($"the backup has everything but the table of the purged topic {left.Topic}, which no restore could "
+                + $"continue. Copy its files if you need them, and drop it with {left.DropCommand}");
+        }
     }
 
     /// <summary>Fails if a topic is missing from the backup.</summary>

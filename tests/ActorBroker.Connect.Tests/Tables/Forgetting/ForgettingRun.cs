@@ -56,8 +56,9 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
 
         await RunAsync(topic == People ? $"erase {People} {user} --wait" : $"erase {Clicks} --field userId={user} --yes --wait");
 
-        _erased.AddRange(_model.Erase(topic, user));
-        await AssertInNoFileAsync(_node.DataFolder, _erased);
+        var texts = _model.Erase(topic, user);
+        Assert.Empty(await StoredText.FindAsync(_node.DataFolder, texts));
+        _erased.AddRange(texts);
     }
 
     public async Task SkipAsync()
@@ -66,14 +67,13 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
         await _node.SkipAsync(StepDays);
         _model.Skip(StepDays);
         foreach (var topic in Topics) await AwaitRewritesAsync(topic);
-        await Eventually.GetAsync(
-            async () => string.Join(' ', await StoredText.FindAsync($"{_node.DataFolder}/objects/tables", [.. _model.Overdue(StepDays)])),
-            found => found.Length == 0, ConnectHarness.TimeLimit);
+        await AwaitGoneAsync($"{_node.DataFolder}/objects/tables", [.. _model.Overdue(StepDays)]);
     }
 
     public Task RestartAsync() => _node.RestartAsync();
 
-    public Task BackUpAsync() => RunAsync($"backup {BackupFolder}");
+    /// <summary>Prunes, so that a restored table has rows which its topic lacks.</summary>
+    public Task BackUpAsync() => RunAsync($"backup {BackupFolder} --prune");
 
     /// <summary>Carries on with a new node, and nothing but the backup.</summary>
     public async Task RestoreAsync()
@@ -83,6 +83,9 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
         await (_node = new(_node.Shifted)).StartAsync();
         await RunAsync($"restore {BackupFolder} --topics {Clicks},{People}");
         await AwaitTablesAsync();
+
+        // A backup keeps erased records, but it has their erasures too.
+        await AwaitGoneAsync(_node.DataFolder, [.. _erased]);
     }
 
     public async Task CompareAsync()
@@ -98,7 +101,7 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
     public async Task CompareOutsideReaderAsync()
     {
         await AwaitTablesAsync();
-        await AssertInNoFileAsync(_node.DataFolder, _erased);
+        Assert.Empty(await StoredText.FindAsync(_node.DataFolder, [.. _erased]));
         foreach (var topic in Topics)
         {
             await _node.Harness.PauseAsync(await _node.Harness.TableOfAsync(topic));
@@ -114,8 +117,8 @@ internal sealed class ForgettingRun(Random random) : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private static async Task AssertInNoFileAsync(string folder, List<string> texts) =>
-        Assert.Empty(await StoredText.FindAsync(folder, [.. texts]));
+    private static Task<string> AwaitGoneAsync(string folder, string[] texts) => Eventually.GetAsync(
+        async () => string.Join(' ', await StoredText.FindAsync(folder, texts)), found => found.Length == 0, ConnectHarness.TimeLimit);
 
     private async Task RunAsync(string command) =>
         (await CatalogNode.RunEngineAsync([.. command.Split(' '), "--bootstrap", _node.Bootstrap])).Ok();

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;
@@ -177,6 +178,26 @@ public sealed partial class TableErasureTests
         Assert.NotEmpty(await it.FindAsync("alice"));
         (await it.RunAsync(Remedy().Match(purged.Error).Groups[1].Value)).Ok();
         Assert.Empty(it.Store.Objects);
+    }
+
+    [Fact]
+    public async Task Neither_an_erasure_nor_a_backup_succeeds_past_the_table_of_a_purged_topic()
+    {
+        await using var it = await StartAsync(Fast);
+        await it.WriteAsync("alice");
+        (await it.RunAsync($"topics delete {Topic} --purge")).Ok();
+        (await it.RunAsync($"topics create {Topic} --partitions 1 --config key.index=true")).Ok();
+        await it.Harness.ProduceAsync(Topic, ("alice", "{}"));
+        var backUp = $"backup {Path.Combine(it.Harness.Folder, "backup")}";
+
+        CliRun[] refused = [await it.RunAsync($"erase {Topic} alice --wait"), await it.RunAsync(backUp)];
+
+        Assert.All(refused, run => Assert.Equal((1, $"connect delete {it.Connector}"), (run.ExitCode, LastRemedyOf(run))));
+        (await it.RunAsync(LastRemedyOf(refused[0]))).Ok();
+        Assert.Empty(await it.FindAsync("alice"));
+        (await it.RunAsync(backUp)).Ok();
+
+        static string LastRemedyOf(CliRun run) => Remedy().Matches(run.Error).LastOrDefault()?.Groups[1].Value ?? run.Error;
     }
 
     [Fact]
