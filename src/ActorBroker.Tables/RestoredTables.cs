@@ -33,6 +33,20 @@ internal static class RestoredTables
         return null;
     }
 
+    /// <returns>The newest version of the same table that is later than this one and has all its files; null if there is none.</returns>
+    public static async Task<TableWriter?> OpenLaterAsync(
+        TableContext tableContext, StoredTables stored, string url, TableOptions options, TimeProvider clock, CancellationToken ct)
+    {
+        var versions = (await stored.FindNewestAsync(ct))?.Versions ?? [];
+        foreach (var name in versions.Where(name => TableFolder.VersionOf(name) > TableFolder.VersionOf(url)))
+        {
+            if (Path.GetDirectoryName(name) != Path.GetDirectoryName(tableContext.Store.NameOf(url))) return null;
+            if (await OpenIfCompleteAsync(tableContext, name, options, clock, ct) is { } table) return table;
+        }
+
+        return null;
+    }
+
     /// <param name="url">Of the committed version.</param>
     /// <returns>Null unless the URL is outside the store, and the store has a complete copy of that version.</returns>
     public static async Task<TableWriter?> OpenIfMovedAsync(

@@ -207,7 +207,7 @@ internal sealed class TableRun(
         {
             _table = await RestoredTables.OpenIfMovedAsync(tableContext, url, options, context.Clock, ct);
             if (_table is not null) await CommitAsync(_table, options, null, ct);
-            _table ??= await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
+            _table ??= await OpenCommittedAsync(url, options, ct);
         }
         else if (restores is not [])
         {
@@ -223,6 +223,21 @@ internal sealed class TableRun(
 
         // A later reset of the offsets must start a new table.
         if (restores is not []) await _stored.ForgetRestoresAsync(ct);
+    }
+
+    /// <summary>If a power failure has taken the last commits, their cleanup may have deleted the version that the offsets name.</summary>
+    private async Task<TableWriter> OpenCommittedAsync(string url, TableOptions options, CancellationToken ct)
+    {
+        try
+        {
+            return await TableWriter.OpenAsync(tableContext, url, context.Clock, ct);
+        }
+        catch (ObjectStoreException missing) when (missing.Error == ObjectStoreError.NotFound)
+        {
+            if (await RestoredTables.OpenLaterAsync(tableContext, _stored, url, options, context.Clock, ct) is not { } later) throw;
+            await CommitAsync(later, options, null, ct);
+            return later;
+        }
     }
 
     private async Task TakeRecordsAsync(TableWriter table, long[] ends, TableOptions options, CancellationToken ct)
