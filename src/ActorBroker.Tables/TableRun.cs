@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Running;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 using ActorBroker.Messages.Connectors;
 using ActorBroker.Objects;
 using ActorBroker.Tables.Forgetting;
@@ -80,13 +79,9 @@ internal sealed class TableRun(
     }
 
     /// <summary>Asking for the last stable offset keeps a partition active, which only a table that takes records needs.</summary>
-    private async Task<long[]> EndsAsync(TopicDescription topic, TableOptions options, CancellationToken ct)
-    {
-        if (options.IsEnabled) return await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
-        TopicPartition[] all = [.. Enumerable.Range(0, topic.Partitions.Length).Select(number => new TopicPartition(topic.Name, number))];
-        var ends = await context.Client.Admin.OffsetsAsync(all, OffsetSpec.Latest, ct: ct);
-        return Array.ConvertAll(all, partition => ends[partition].Offset.Value);
-    }
+    private Task<long[]> EndsAsync(TopicDescription topic, TableOptions options, CancellationToken ct) => options.IsEnabled
+        ? TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct)
+        : TableTail.OffsetsAsync(context.Client.Admin, topic.Name, topic.Partitions.Length, OffsetSpec.Latest, ct);
 
     private TableErasures ErasuresOf(TableWriter table, TableOptions options)
     {

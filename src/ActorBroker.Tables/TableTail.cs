@@ -45,6 +45,14 @@ internal static class TableTail
     public static Task<long[]> OffsetsAsync(BrokerAdmin admin, TopicDescription topic, OffsetSpec spec, CancellationToken ct) =>
         OffsetsAsync(admin, topic.Name, topic.Partitions.Length, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, ct);
 
+    /// <returns>An offset for each partition, at the spec's own isolation level.</returns>
+    public static async Task<long[]> OffsetsAsync(BrokerAdmin admin, string topic, int partitions, OffsetSpec spec, CancellationToken ct)
+    {
+        TopicPartition[] all = [.. Enumerable.Range(0, partitions).Select(number => new TopicPartition(topic, number))];
+        var found = await admin.OffsetsAsync(all, spec, ct: ct);
+        return Array.ConvertAll(all, partition => found[partition].Offset.Value);
+    }
+
     public static long LagOf(IReadOnlyList<long> offsets, long[] ends) =>
         ends.Select((end, partition) => Math.Max(0, end - offsets.ElementAtOrDefault(partition))).Sum();
 
@@ -106,13 +114,6 @@ internal static class TableTail
         ? $"{gap.Origin}: the records were deleted while they were being read: repeat the query"
         : $"{gap.Origin}: {gap.Reason}. To go without them, wait for the table's next commit, and run "
             + KnownLosses.AcceptCommand(TableNames.ConnectorOf(topic.Name, topic.Id), topic.Name));
-
-    private static async Task<long[]> OffsetsAsync(BrokerAdmin admin, string topic, int partitions, OffsetSpec spec, CancellationToken ct)
-    {
-        TopicPartition[] all = [.. Enumerable.Range(0, partitions).Select(number => new TopicPartition(topic, number))];
-        var found = await admin.OffsetsAsync(all, spec, ct: ct);
-        return Array.ConvertAll(all, partition => found[partition].Offset.Value);
-    }
 
     private static async Task<TopicDescription> RequireTopicAsync(TableWriter table, BrokerClient client, CancellationToken ct) =>
         await client.Admin.FindTopicAsync(table.Metadata.Topic, ct) is { } topic && topic.Id == table.Metadata.TopicId
