@@ -42,12 +42,12 @@ public sealed class EraseTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     public async Task Erasing_nothing_is_no_success_and_mistakes_are_refused()
     {
         var topic = await broker.NewTopicAsync();
-        (await broker.RunAsync("topics", "create", "nobody", "--config", "key.index=true")).Ok();
+        (await broker.RunAsync("topics", "create", "unused", "--config", "key.index=true")).Ok();
 
         await ExpectFailureAsync(1, "nothing was found", "erase", topic, "ann");
-        await ExpectFailureAsync(1, "nothing was found", "erase", "nobody", "ann");
-        Assert.Equal(1, (await broker.RunAsync("erase", "nobody", "ann", "--wait")).ExitCode);
-        await ExpectFailureAsync(1, "nothing was found in 2 topics", "erase", $"{topic},nobody", "--field", "id=7", "--yes");
+        await ExpectFailureAsync(1, "nothing was found", "erase", "unused", "ann");
+        Assert.Equal(1, (await broker.RunAsync("erase", "unused", "ann", "--wait")).ExitCode);
+        await ExpectFailureAsync(1, "nothing was found in 2 topics", "erase", $"{topic},unused", "--field", "id=7", "--yes");
         await ExpectFailureAsync(1, "no topic matches 'missing*'", "erase", $"{topic},missing*", "ann");
         await ExpectFailureAsync(2, "needs a KEY or --field", "erase", topic);
         await ExpectFailureAsync(2, "has no value", "erase", topic, "--field", "id=");

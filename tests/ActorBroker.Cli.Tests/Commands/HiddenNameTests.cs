@@ -118,7 +118,7 @@ public sealed class HiddenNameTests : IAsyncLifetime
     public async Task The_wait_for_an_erasure_continues_across_a_deletion()
     {
         await CreatePeopleAsync();
-        await (await _cluster.Admin.Keys("orders").EraseAsync("nobody"u8.ToArray())).WaitAsync();    // the next pass waits for a caller
+        await (await _cluster.Admin.Keys("orders").EraseAsync("unused"u8.ToArray())).WaitAsync();    // the next pass waits for a caller
         var erasure = await _cluster.Admin.Keys("orders").EraseAsync("ann"u8.ToArray());
         await _cluster.SucceedAsync("topics delete orders");
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

@@ -70,7 +70,7 @@ public sealed class EraseSearchTests(SecuredNode node)
 
         var refused = await Eventually.GetAsync(
             () => EraseAsync("officer", byField), run => !run.Error.Contains("DescribeConfigs on topic", StringComparison.Ordinal));
-        var unknown = await EraseAsync("officer", ["guarded", "nobody"]);
+        var unknown = await EraseAsync("officer", ["guarded", "unused"]);
 
         Assert.Contains("give --catalog", refused.FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("it is unknown whether", unknown.FailedWith(1).Error, StringComparison.Ordinal);
