@@ -19,13 +19,14 @@ public sealed class SimulationTests(ITestOutputHelper output)
         (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
     ];
 
-    /// <summary>The bugs that random faults do not reach, each with a script that reveals it.</summary>
+    /// <summary>The bugs that random faults do not reach, each with a script that reveals it, from the settings of its
+    /// cluster on.</summary>
     private static readonly Dictionary<InjectedBug, string> ScriptedBugs = new()
     {
-        [InjectedBug.EarlyPurges] = "topic a; write a; mistake a; wait 2",
-        [InjectedBug.UnfinishedErasures] = "topic a key.index=true; write a shape=many; erase a; check; erase a key=k2",
-        [InjectedBug.ForgottenAlarms] = "topic a; write a; cut-power *",
-        [InjectedBug.MisplacedAlarms] = "topic a; write a; cut-power *",
+        [InjectedBug.EarlyPurges] = "; topic a; write a; mistake a; wait 2",
+        [InjectedBug.UnfinishedErasures] = "; topic a key.index=true; write a shape=many; erase a; check; erase a key=k2",
+        [InjectedBug.ForgottenAlarms] = "broker.log.flush-policy=os; topic a; write a; cut-power *",
+        [InjectedBug.MisplacedAlarms] = "broker.log.flush-policy=os; topic a; write a; cut-power *",
     };
 
     [Fact]
@@ -94,7 +95,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
         async Task<int> ExitCodeAsync(string injection)
         {
-            var script = $"cluster 3 {injection}; {ScriptedBugs[Enum.Parse<InjectedBug>(bug)]}";
+            var script = $"cluster 3 {injection} {ScriptedBugs[Enum.Parse<InjectedBug>(bug)]}";
             await File.WriteAllTextAsync(Path.Combine(AppContext.BaseDirectory, $"{option}.txt"), script);
             return (await RunAsync(output, $"--script {option}.txt --shrink off")).ExitCode;
         }

@@ -1,14 +1,12 @@
 using ActorBroker.Cluster;
 using ActorBroker.Simulation.Workload;
-using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Checks;
 
 /// <summary>Tracks whether the faults since the last check are ones that the cluster promises to hide from its clients.</summary>
 internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
 {
-    private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _unflushed = [];
-    private readonly HashSet<Node> _lostUnflushed = [];
+    private readonly HashSet<Node> _lostData = [], _rolledBack = [], _replaced = [], _lagging = [], _lostUnflushed = [];
     private readonly HashSet<(Node Node, string Topic)> _missedCreations = [];
     private bool _wasExceeded, _hasRestoredAllCopies, _mayHaveFewVoters;
 
@@ -64,9 +62,6 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>The nodes on which a fault has changed the notes of the logs' ends and commit offsets.</summary>
     public HashSet<Node> ChangedNotes { get; } = [];
 
-    public bool HasAlwaysFlushed(Node node) =>
-        !_unflushed.Contains(node) && node.Settings.TopicDefaults.FlushPolicy == FlushPolicy.BeforeAck;
-
     /// <param name="node">Null for an action that leaves all nodes healthy.</param>
     public void Disturb(Node? node)
     {
@@ -77,14 +72,10 @@ internal sealed class FaultBudget(IReadOnlyList<Node> nodes)
     /// <summary>When nodes shut down one after another, the metadata quorum shrinks, and then depends on those that remain.</summary>
     public void OnStopping(Node[] together) => _mayHaveFewVoters |= Faulty.Except(together).Any();
 
-    public void OnConfiguring(Node node)
-    {
-        if (!HasAlwaysFlushed(node)) _unflushed.Add(node);
-    }
-
+    /// <summary>A node that flushes loses nothing that it has acknowledged, so the power of all such nodes may fail at once.</summary>
     public void LoseUnflushed(Node node)
     {
-        if (HasAlwaysFlushed(node)) return;
+        if (node.HasAlwaysFlushed) return;
         OnDataLost(node);
         _lostUnflushed.Add(node);
     }

@@ -26,7 +26,8 @@ internal static class ErasureGenerator
     {
         var random = Draws.From(seed);
         var (nodes, shapes) = (random.OneOf(1, 3, 3), TopicChoices.Shapes.Except(["large", "limit", "oversized"]).ToArray());
-        List<string> steps = [$"cluster {nodes} {random.OneOf("", "broker.partition.idle-timeout=1s")}"];
+        var policy = seed % 3 == 0 ? "broker.log.flush-policy=os" : "";
+        List<string> steps = [$"cluster {nodes} {policy} {random.OneOf("", "broker.partition.idle-timeout=1s")}"];
         for (var topic = 0; topic < Topics; topic++)
         {
             var subjects = TopicChoices.Settings.Keys.Except(["flush", "size", "table", "keys"]).Where(_ => random.OneIn(2));

@@ -34,7 +34,7 @@ internal static partial class FileGenerator
     /// <summary>Retention empties the logs while node 3 is down, so only node 1's side files can show that node 3 must not lead.</summary>
     private static readonly string[] EmptiedLog =
     [
-        "cluster 3; topic a leader=2 segment.bytes=600 segment.ms=1000; write a shape=many; write a; stop 1; snapshot 1; start 1; wait 3",
+        "topic a leader=2 segment.bytes=600 segment.ms=1000; write a shape=many; write a; stop 1; snapshot 1; start 1; wait 3",
         "stop 2; wait 4; write a; start 2; wait 3; elect; write a; wait 2",
         "stop 3; write a; write a; wait 2; alter a retention.ms=1000; wait 12",
     ];
@@ -55,12 +55,13 @@ internal static partial class FileGenerator
             }
         }
 
-        foreach (var end in new[] { "stop", "cut-power" })
+        foreach (var (policy, end) in new[] { ("before-ack", "stop"), ("before-ack", "cut-power"), ("os", "cut-power") })
         {
-            string[] before = [.. EmptiedLog, $"stop 2; {end} 1"];
+            string[] before = [$"cluster 3 broker.log.flush-policy={policy}", .. EmptiedLog, $"stop 2; {end} 1"];
             foreach (var (_, step) in EditsAfter(before, seed).Where(each => IndependentPartitionOf(each.Path, nodes: 3) == "a-0"))
             {
-                yield return Script.Of($"files {number++} (emptied log, {end})", seed, [.. before, step, "start 1,3; wait 12; write a"]);
+                var name = $"files {number++} (emptied log, {policy}, {end})";
+                yield return Script.Of(name, seed, [.. before, step, "start 1,3; wait 12; write a"]);
             }
         }
     }

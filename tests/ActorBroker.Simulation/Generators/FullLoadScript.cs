@@ -17,7 +17,7 @@ internal static class FullLoadScript
         [
             $"cluster {nodes} broker.log.segment-age=10s broker.log.retention-age=7d broker.object-store.snapshot-interval=1m "
                 + $"broker.groups.offsets-partitions={(isHeavy ? 8 : 3)} broker.transactions.state-partitions={(isHeavy ? 8 : 3)} "
-                + If(isTiered, "tiered=all") + If(isFlushed, "broker.log.flush-policy=before-ack")
+                + If(isTiered, "tiered=all") + If(!isFlushed, "broker.log.flush-policy=os")
                 + (isSound ? "broker.events.enabled=on " : $"broker.events.enabled=off bug={bug} ")
                 + If(isSound && random.OneIn(3), "broker.partition.idle-timeout=200ms")
                 + If(isSound && random.OneIn(5), "broker.cluster.records-per-snapshot=10")

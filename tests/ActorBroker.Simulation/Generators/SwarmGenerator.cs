@@ -7,6 +7,7 @@ namespace ActorBroker.Simulation.Generators;
 internal sealed class SwarmGenerator
 {
     private const string Restore = "age $N .";
+    private const string Flushed = "broker.log.flush-policy=before-ack", Unflushed = "broker.log.flush-policy=os";
 
     // What happens to a volume in ordinary operation: a late mount, and a migration by two runs of rsync.
     private const string LateMount = "stop $N; unmount $N; start $N; wait 8; write *; stop $N; mount $N; start $N; check";
@@ -28,7 +29,7 @@ internal sealed class SwarmGenerator
     [
         Restore, "age $N metadata", "age $N partitions/$T-0", "delete $N .", "delete $N partitions/$T-0",
         "shorten $N partitions/$T-0/*.log@0", "flip $N partitions/$T-0",
-        "configure $N broker.log.flush-policy=before-ack", "configure $N broker.log.flush-policy=os",
+        $"configure $N {Flushed}", $"configure $N {Unflushed}",
         "configure $N broker.log.retention-age=7d", "configure $N broker.partition.idle-timeout=1s broker.log.segment-age=1s",
     ];
 
@@ -42,7 +43,7 @@ internal sealed class SwarmGenerator
 
     private static readonly string[] NodeSettings =
     [
-        "broker.log.flush-policy=before-ack", "broker.partition.idle-timeout=1s", "broker.cluster.records-per-snapshot=10",
+        Unflushed, "broker.partition.idle-timeout=1s", "broker.cluster.records-per-snapshot=10",
         "broker.storage.scrub-interval=15s", "broker.log.segment-age=1s",
     ];
 
@@ -83,7 +84,9 @@ internal sealed class SwarmGenerator
 
     private List<string> Steps()
     {
-        _steps.Add($"cluster {_nodes.Length} {(_upgrades ? "release=previous" : "")} {string.Join(' ', Some(NodeSettings, 3))}");
+        // The previous release has the other default.
+        var settings = Some(NodeSettings, 3).Select(setting => _upgrades && setting == Unflushed ? Flushed : setting);
+        _steps.Add($"cluster {_nodes.Length} {(_upgrades ? "release=previous" : "")} {string.Join(' ', settings)}");
         _steps.AddRange(Some(Workloads, 20).Select(workload => $"workload {workload} timeout={_random.OneOf(2, 120)}"));
         var reads = _random.OneIn(4) ? "reads=all" : "";
         foreach (var (at, topic) in _topics.Index())

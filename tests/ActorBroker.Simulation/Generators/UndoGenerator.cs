@@ -29,7 +29,7 @@ internal static class UndoGenerator
         var nodes = nodesMin > 1 ? nodesMin : random.OneOf(1, 3);
         var (release, idle) = (between == Upgrade ? "release=previous" : "", random.OneOf("", "broker.partition.idle-timeout=1s"));
         var shapes = TopicChoices.Shapes.Except(["large", "limit", "oversized"]).ToArray();
-        List<string> steps = [$"cluster {nodes} {release} {idle}"];
+        List<string> steps = [$"cluster {nodes} {release} {idle} {(seed % 3 == 0 ? "broker.log.flush-policy=os" : "")}"];
         for (var topic = 0; topic < Topics; topic++)
         {
             steps.Add($"topic t{topic} leader={(topic % nodes) + 1} {SomeSettings(oneIn: 3)}");

@@ -8,6 +8,7 @@ internal static class UpgradeGenerator
     /// <summary>Above the changes that one node makes, so that the last scripts cut the power afterwards.</summary>
     private const int ChangesPerFinalization = 5, ChangesPerMigration = 24;
 
+    /// <summary>Earlier releases do not flush by default.</summary>
     private const string Durable = "broker.log.flush-policy=before-ack";
 
     public static IEnumerable<Script> Generate(int seed) => [.. Finalizations(seed), .. Migrations(seed), Mixed(seed)];

@@ -168,7 +168,7 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
     {
         run.Budget.HadFullDisk = true;
         if (run.SkipIf(!run.Budget.IsCalm, step, "there was a fault since the last check")) return;
-        var (admin, isFlushed) = (new ClusterOperator(run.World, run.Cluster.Admin), Nodes.All(run.Budget.HasAlwaysFlushed));
+        var (admin, isFlushed) = (new ClusterOperator(run.World, run.Cluster.Admin), Nodes.All(node => node.HasAlwaysFlushed));
         var isDamaged = step.Text("data") is not null;
         run.Budget.Disturb(null);
         run.Budget.HasDamage |= isDamaged;

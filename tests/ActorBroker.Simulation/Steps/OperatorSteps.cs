@@ -49,7 +49,6 @@ internal sealed class OperatorSteps(ScriptContext run)
     {
         verbs.AddForNodes("configure NODES [SETTING=VALUE…]", (node, step) =>
         {
-            run.Budget.OnConfiguring(node);
             foreach (var (name, value) in step.Settings) node.Overrides[name] = value;
             NodeConfig.Build(new BrokerNodeOptions { Set = [.. step.Options] });    // refuses an unknown setting now
         });

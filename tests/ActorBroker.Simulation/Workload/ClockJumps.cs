@@ -16,7 +16,6 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         broker.partition.idle-timeout = 3s
         broker.groups { offsets-retention = 2m, offsets-retention-check-interval = 1s }
         broker.transactions.id-expiry = 2m
-        broker.log.flush-policy = before-ack
         """;
 
     private const string Created = "created", Appended = "appended", Idle = "idle", Delayed = "delayed";

@@ -15,7 +15,7 @@ namespace ActorBroker.Simulation.Workload;
 /// offset is rewound just before a planned promotion.</summary>
 internal sealed class LinkedClusters(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
 {
-    private const string Settings = "broker { log.flush-policy = before-ack, storage.retention-check-interval = 2s }";
+    private const string Settings = "broker.storage.retention-check-interval = 2s";
     private const int Faults = 6;
     private static readonly TopicPartition Trimmed = new("orders", 1), Compacted = new("stock", 0);
     private static readonly TopicPartition[] Partitions = [new("orders", 0), Trimmed, Compacted];

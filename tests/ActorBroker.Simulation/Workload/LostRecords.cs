@@ -101,11 +101,11 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
         await AcceptAsync("a passivated replica's directory", name, recordsLeft: 0);
     }
 
-    /// <summary>The leader's vote is unreliable after its power failure, and the follower that lost its term and vote never votes again.
-    /// </summary>
+    /// <summary>Without flushes, the leader's vote is unreliable after its power failure, and the follower that lost its term and vote
+    /// never votes again.</summary>
     private async Task LoseVoteAndPowerAsync()
     {
-        var (name, nodes) = await CreateAsync(replicas: 3, staysActive: true);
+        var (name, nodes) = await CreateAsync(replicas: 3, staysActive: true, isFlushed: false);
 
         // Its hard state follows the damaged one in the file. Damage at the very end would count as a write that a crash has torn.
         await Client.Admin.CreateTopicAsync(new NewTopic("later", 1, Nodes.Length));
@@ -150,7 +150,8 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
     }
 
     /// <returns>The partition, and the nodes of its replicas with the leader first. The last node has none, if it may move.</returns>
-    private async Task<(TopicPartition Name, Node[] Nodes)> CreateAsync(int replicas, bool staysActive = false, bool mayMove = true)
+    private async Task<(TopicPartition Name, Node[] Nodes)> CreateAsync(
+        int replicas, bool staysActive = false, bool mayMove = true, bool isFlushed = true)
     {
         if (_topics > 0)
         {
@@ -158,7 +159,8 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
         }
 
         var name = new TopicPartition($"topic-{++_topics}", 0);
-        await Client.Admin.CreateTopicAsync(new NewTopic(name.Topic, 1, replicas));
+        Dictionary<string, string> settings = isFlushed ? [] : new() { ["flush.policy"] = "os" };
+        await Client.Admin.CreateTopicAsync(new NewTopic(name.Topic, 1, replicas, settings));
         await ExpectAsync("the topic is known", () => Image.Partition(name) is not null);
         if (mayMove && Image.Partition(name)!.Replicas.Contains(Nodes[^1].Id))
         {

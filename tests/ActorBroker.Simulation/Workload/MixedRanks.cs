@@ -12,7 +12,7 @@ namespace ActorBroker.Simulation.Workload;
 /// partition once. When the ranks are steady, no partition, written or passivated, may be transferred more than twice. Each must end on the
 /// best rank in its ISR. Any 64 consecutive seeds give all mixes of three nodes.</summary>
 internal sealed class MixedRanks(int seed, int nodeCount, Trace trace)
-    : ClusterScenario(seed, nodeCount, trace, "broker.partition.idle-timeout = 2s, broker.log.flush-policy = before-ack")
+    : ClusterScenario(seed, nodeCount, trace, "broker.partition.idle-timeout = 2s")
 {
     private const string Written = "written", Idle = "idle";
     private const int TransfersMax = 2;

@@ -9,6 +9,7 @@ using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
+using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Actor;
 
@@ -24,6 +25,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public const string DataFolder = "/data";
     /// <summary>Holds <c>node.properties</c>, apart from the files that steps change. Tests of real nodes change that file.</summary>
     private const string IdentityFolder = "/identity";
+    private const string EarlierDefaults = "broker.log.flush-policy = os";
 
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private IActorRef _broker = ActorRefs.Nobody;
@@ -57,7 +59,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>Settings of this node alone, by path. They apply from its next start.</summary>
     public Dictionary<string, string> Overrides { get; } = [];
 
-    /// <summary>The installed release. An earlier one is this program with that release's versions.</summary>
+    /// <summary>The installed release. An earlier one is this program with that release's versions and flush policy.</summary>
     public BrokerRelease Release { get; set; } = BrokerRelease.Current;
 
     /// <summary>The format of its data directory; 0 if it has none.</summary>
@@ -65,6 +67,9 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     /// <summary>The settings of its latest process.</summary>
     public BrokerSettings Settings { get; private set; } = null!;
+
+    /// <summary>Whether all its processes have flushed records before they acknowledged them, unless a topic says otherwise.</summary>
+    public bool HasAlwaysFlushed { get; private set; } = true;
 
     /// <summary>Whether its disk was replaced, and it has not been part of a cluster since.</summary>
     public bool IsEmptyReplacement { get; private set; }
@@ -131,10 +136,12 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             return;
         }
 
-        var hocon = Bucket is null || !TiersAllTopics ? settings : $"{settings}\n{VirtualBucket.Settings}";
+        var defaults = Release == BrokerRelease.Current ? "" : EarlierDefaults;
+        var hocon = string.Join('\n', defaults, settings, Bucket is null || !TiersAllTopics ? "" : VirtualBucket.Settings);
         string[] overrides = [.. Overrides.Select(each => $"{each.Key}={each.Value}")];
         var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, Set = overrides, NodeId = Id.Value });
         var read = Settings = BrokerSettings.Read(config);
+        HasAlwaysFlushed &= read.TopicDefaults.FlushPolicy == FlushPolicy.BeforeAck;
         var machine = Machine.Start(
             world, $"{Host}.{++_startCount}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!,
             _ => [new RemoteSetup(world, network, Host)]);

@@ -6,8 +6,7 @@ using ActorBroker.Testing;
 namespace ActorBroker.Simulation.Workload;
 
 /// <summary>The leader is lost around a DeleteRecords request. Records whose deletion was acknowledged must never return.</summary>
-internal sealed class RecordDeletions(int seed, int nodeCount, Trace trace)
-    : ClusterScenario(seed, nodeCount, trace, "broker.log.flush-policy = before-ack")
+internal sealed class RecordDeletions(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace)
 {
     private const int Rounds = 6;
     private static readonly TopicPartition Partition = new("orders", 0);

@@ -16,7 +16,7 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
 {
     private const string Settings = """
-        broker.log { flush-policy = before-ack, segment-age = 10s }
+        broker.log.segment-age = 10s
         broker.groups { offsets-partitions = 1, share { record-lock-duration = 1s, heartbeat-interval = 1s, session-timeout = 5s } }
         broker.partition.idle-timeout = 15s
         broker.groups.share.record-locks-max = 100

@@ -11,7 +11,6 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class SinkOutages(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
 {
     private const string Settings = """
-        broker.log.flush-policy = before-ack
         broker.storage.retention-check-interval = 2s
         broker.groups.offsets-partitions = 1
         """;

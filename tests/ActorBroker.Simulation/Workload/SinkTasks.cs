@@ -14,7 +14,7 @@ namespace ActorBroker.Simulation.Workload;
 /// changes.</summary>
 internal sealed class SinkTasks(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
 {
-    private const string Settings = "broker.log.flush-policy = before-ack, broker.groups.offsets-partitions = 1";
+    private const string Settings = "broker.groups.offsets-partitions = 1";
     private const string Name = "orders";
     private const int PartitionCount = 4;
     private const int WorkerCount = 3;

@@ -21,8 +21,7 @@ internal sealed class SlowLeaders(int seed, int nodeCount, Trace trace) : Cluste
 
     protected override async Task RunAsync()
     {
-        var settings = new Dictionary<string, string> { ["flush.policy"] = "before-ack" };
-        await Client.Admin.CreateTopicAsync(new NewTopic(Topic, Nodes.Length, 3, settings));
+        await Client.Admin.CreateTopicAsync(new NewTopic(Topic, Nodes.Length, 3));
         var load = new SteadyLoad(World, Client, Topic, Nodes.Length);
         load.Start();
         await World.Pause(TimeSpan.FromSeconds(6));

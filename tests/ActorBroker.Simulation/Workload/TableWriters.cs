@@ -19,7 +19,6 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
 {
     private const string Settings = """
-        broker.log.flush-policy = before-ack
         broker.storage.retention-check-interval = 1s
         broker.groups.offsets-partitions = 1
         """;
