@@ -58,6 +58,12 @@ internal sealed class MemoryDisk : ILogFiles
     /// <summary>Called with the path for every operation that takes an fsync on a real disk.</summary>
     public Action<string>? Syncing { get; set; }
 
+    /// <summary>Called before each operation. <see cref="FailAfter"/> already applies to that operation if it is called here.</summary>
+    public Action<DiskOperation, string>? Calling { get; set; }
+
+    /// <summary>Whether a later power failure can still take what a killed process has not flushed.</summary>
+    public bool CachesAcrossKills { get; init; }
+
     /// <summary>Decides whether a call fails with an I/O error. Unlike the faults of <see cref="Fail"/>, it outlasts a crash.</summary>
     public Func<DiskOperation, string, bool>? Fails { get; set; }
 
@@ -125,6 +131,7 @@ internal sealed class MemoryDisk : ILogFiles
             ForgetHandles();
             _faults.Clear();
             _changesLeft = int.MaxValue;
+            if (kind == CrashKind.LoseNothing && CachesAcrossKills) return;
             var kept = kind switch
             {
                 CrashKind.LoseNothing => _unflushedNames.Count,
@@ -411,6 +418,7 @@ internal sealed class MemoryDisk : ILogFiles
     private Fault? Faulty(DiskOperation operation, string path)
     {
         Calls[operation] = Calls.GetValueOrDefault(operation) + 1;
+        Calling?.Invoke(operation, path);
         if (Fails?.Invoke(operation, path) == true) return new Fault(operation, "", 0);
         if (_changesLeft < int.MaxValue && operation is not (DiskOperation.Open or DiskOperation.Read))
         {
