@@ -25,7 +25,7 @@ internal sealed class Options
 
         (Shrinks, ExpectsFailures) = (IsOn("--shrink"), IsOn("--expected"));
         string[] ignored = Text("--script") is not null ? ["--scenario", "--nodes", "--minutes", "--lie"]
-            : Scenario is "settings" or "files" or "upgrade" or "undo" or "erase" or "applications" or "defaults" or "swarm"
+            : Scenario is "settings" or "files" or "upgrade" or "undo" or "erase" or "power" or "applications" or "defaults" or "swarm"
                 ? ["--nodes", "--minutes", "--lie"]
             : [];
         if (Array.Find(ignored, _values.ContainsKey) is { } name) throw Invalid(name, "left out, because scripts decide that");

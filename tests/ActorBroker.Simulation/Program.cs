@@ -13,7 +13,7 @@ internal static class Program
 
     private static string Usage => $"""
         usage: ActorBroker.Simulation [OPTION VALUE]... [--then [OPTION VALUE]...]...
-          --scenario  a generator: settings, files, upgrade, undo, erase, applications, defaults or swarm.
+          --scenario  a generator: settings, files, upgrade, undo, erase, power, applications, defaults or swarm.
                       All workloads under random faults: faults (the default) or tiered.
                       On 3 nodes or more also {string.Join(", ", Scenarios.Keys)}
           --script    runs the scripts in this file instead
@@ -123,6 +123,7 @@ internal static class Program
             "files" => runner.RunGenerated(FileGenerator.Generate),
             "upgrade" => runner.RunGenerated(UpgradeGenerator.Generate),
             "erase" => runner.RunGenerated(seed => [ErasureGenerator.Generate(seed)]),
+            "power" => runner.RunGenerated(seed => [PowerGenerator.Generate(seed)]),
             "undo" => runner.RunGenerated(seed => [UndoGenerator.Generate(seed)]),
             "applications" => runner.RunGenerated(seed => [ApplicationGenerator.Generate(seed)]),
             "defaults" => runner.RunGenerated(seed => [ApplicationGenerator.WithDefaults(seed)]),

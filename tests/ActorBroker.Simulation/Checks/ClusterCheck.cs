@@ -14,6 +14,8 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
 
     public required FaultSteps Faults { get; init; }
 
+    public required PowerSteps Power { get; init; }
+
     public required TopicSteps Topics { get; init; }
 
     public required UpgradeSteps Upgrades { get; init; }
@@ -31,6 +33,7 @@ internal sealed class ClusterCheck(ScriptContext run, Verdict verdict, Writers w
     /// <param name="isLast">False lets the workloads continue. Replicas then keep changing, so they are not compared.</param>
     public async Task RunAsync(bool isLast)
     {
+        await Power.FinishAsync();
         Faults.HealAll();
         await Upgrades.CheckAsync();
         await Undo.UndoAsync();

@@ -116,7 +116,8 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm)
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
             || (Says(RecordDisposal.UntrackedTail) && run.Budget.ChangedNotes.Contains(node))
-            || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic));
+            || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic)
+                && (run.Budget.HasDamage || !Nodes.All(each => each.HasAlwaysFlushed)));
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);
     }

@@ -40,10 +40,12 @@ internal sealed class Writers(ScriptContext run)
 
     public void AddTo(Verbs verbs)
     {
-        verbs.AddForTopics("write TOPIC [via=WAY] [shape=SHAPE] [codec=CODEC]", async (topic, step) =>
+        verbs.AddForTopics("write TOPIC [via=WAY] [shape=SHAPE] [codec=CODEC] [acks=1]", async (topic, step) =>
         {
             var (way, shape) = (step.Choice<WayIn>("via"), step.Choice<Shape>("shape"));
-            var failure = await WriteAsync(topic, way, shape, step.Choice<CompressionCodec>("codec"));
+            var failure = await (step.Text("acks") is null
+                ? WriteAsync(topic, way, shape, step.Choice<CompressionCodec>("codec"))
+                : WriteToLeaderAsync(topic, step));
             if (failure is not null && run.Budget.IsCalm) run.Report(SymptomKind.Stop, topic.Name, $"`{step}` fails: {failure}");
         });
         verbs.AddForTopics("resend TOPIC", (topic, step) =>
@@ -107,6 +109,21 @@ internal sealed class Writers(ScriptContext run)
 
             _transactions.Remove(id);
         }
+    }
+
+    /// <summary>The leader's acknowledgement promises nothing, but such records must not harm the others.</summary>
+    private Task<string?> WriteToLeaderAsync(TopicModel topic, Step step)
+    {
+        if (step.Options.Count() > 1) throw step.Invalid("acks=1 takes no other option");
+        SentRecord[] records =
+            [.. Enumerable.Range(0, RecordShapes.UsualCount(Shape.Small)).Select(_ => NewRecord(topic, WayIn.Plain, Shape.Small))];
+        Array.ForEach(records, topic.Add);
+        return run.TryAsync(ScriptContext.StepTimeout, async () =>
+        {
+            await using var producer = topic.Cluster.Client.CreateProducer<byte[], byte[]>(
+                new() { IsIdempotent = false, Acks = ProducerAcks.Leader, DeliveryTimeout = ScriptContext.StepTimeout * 0.9 });
+            await SendAsync(producer, topic, records, Outcome.Unknown);
+        });
     }
 
     private static bool IsRefusal(BrokerException failure) => failure.Error is SessionError.InvalidBatch or SessionError.BatchTooLarge;

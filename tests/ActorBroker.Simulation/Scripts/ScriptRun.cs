@@ -80,6 +80,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         var check = new ClusterCheck(run, _verdict = new Verdict(run), writers, readers)
         {
             Faults = faults,
+            Power = new PowerSteps(run, faults),
             Topics = topics,
             State = state,
             Workloads = workloads,
@@ -94,6 +95,7 @@ internal sealed class ScriptRun(Script script, Trace trace) : IScenario
         applications.AddTo(verbs);
         recipes.AddTo(verbs);
         faults.AddTo(verbs);
+        check.Power.AddTo(verbs);
         check.Undo.AddTo(verbs);
         check.Erasures.AddTo(verbs);
         check.Upgrades.AddTo(verbs);

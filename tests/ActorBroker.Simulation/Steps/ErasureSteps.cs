@@ -4,6 +4,7 @@ using ActorBroker.Client;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;
+using ActorBroker.Simulation.Workload;
 
 namespace ActorBroker.Simulation.Steps;
 
@@ -16,18 +17,30 @@ internal sealed class ErasureSteps(ScriptContext run)
     /// <summary>The reasons for which a healthy cluster may refuse an erasure.</summary>
     private static readonly string[] Refusals = ["no key index", "uploads are off", "does not support", "delayed records", "is counted"];
 
-    private readonly List<Erased> _erased = [];
+    private readonly List<Erased> _erased = [], _ended = [];
     private readonly List<(TopicModel Topic, Step Step)> _failed = [];
 
     private BrokerAdmin Admin => run.Cluster.Admin;
 
     private Guid[] TrashedTopics => [.. run.Cluster.Image.Trash.Keys, .. run.Cluster.Image.HiddenTopics.Select(topic => topic.Id)];
 
-    public void AddTo(Verbs verbs) => verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [by=key|offset] [wait=off]", (topic, step) =>
-        run.SkipIf(topic.Cluster != run.Cluster, step, "it needs an own topic")
-        || run.SkipIf(step.Text("by") is null && !topic.MayHave("key.index", "true"), step, "it needs a key index")
-            ? Task.CompletedTask
-            : EraseAsync(topic, step, isAwaited: step.Text("wait") is null));
+    public void AddTo(Verbs verbs)
+    {
+        verbs.AddForTopics("erase TOPIC [key=KEY] [keep=RECORDS] [by=key|offset] [wait=off]", (topic, step) =>
+            run.SkipIf(topic.Cluster != run.Cluster, step, "it needs an own topic")
+            || run.SkipIf(step.Text("by") is null && !topic.MayHave("key.index", "true"), step, "it needs a key index")
+                ? Task.CompletedTask
+                : EraseAsync(topic, step, isAwaited: step.Text("wait") is null));
+        verbs.AddForTopics("await-erasure TOPIC", (topic, _) => CheckAsync(topic));
+        verbs.AddForTopics("expect-erased TOPIC", (topic, step) =>
+        {
+            var ended = _ended.FindAll(each => each.Topic == topic);
+            run.SkipIf(ended.Count == 0, step, "no wait for an erasure has ended");
+            var copy = ended.Select(each => FindCopy(each, each.TopicId, withTrash: true, TrashedTopics)).FirstOrDefault(it => it != null);
+            if (copy is not null) run.Report(SymptomKind.Wrong, topic.Name, $"{copy} again, although its erasure had ended");
+            return Task.CompletedTask;
+        });
+    }
 
     public async Task CheckAsync(TopicModel topic)
     {
@@ -48,6 +61,7 @@ internal sealed class ErasureSteps(ScriptContext run)
             var id = run.Cluster.Image.Topic(topic.Name)?.Id;
             var isAwaited = erased.IsAwaited && erased.TopicId == id;
             if (isAwaited && !await WaitAsync(erased)) continue;
+            if (isAwaited) _ended.Add(erased);
 
             // The wait does not cover a deleted topic that the operator has purged meanwhile. Its files follow in the background.
             var copy = isAwaited ? FindCopy(erased, id, withTrash: true, trashedBefore) : null;
@@ -167,6 +181,17 @@ internal sealed class ErasureSteps(ScriptContext run)
         }
     }
 
+    /// <summary>Each file as it is, and as a power failure would leave it.</summary>
+    private static IEnumerable<(string Path, byte[] Value)> VersionsOfFiles(Node node)
+    {
+        foreach (var (path, bytes) in node.Disk.Contents())
+        {
+            yield return ($"{node.Id}:{path}", bytes);
+            var flushed = node.Disk.Peek(path, isDurable: true);
+            if (!bytes.AsSpan().StartsWith(flushed)) yield return ($"{node.Id}:{path}, as last flushed,", flushed);
+        }
+    }
+
     /// <summary>Searches the raw bytes, which finds delayed records too, and the decoded batches.</summary>
     /// <param name="withTrash">The trash is rewritten only for a caller who waits.</param>
     /// <param name="trashed">The topics in the trash, which keeps the deleted ones as they are.</param>
@@ -175,7 +200,7 @@ internal sealed class ErasureSteps(ScriptContext run)
         var ids = erased.Records.Select(record => record.Content.Id).ToHashSet();
         var former = trashed.Where(it => it != id).Select(it => $"{it:N}").Concat(run.Cluster.Image.HiddenTopics.Select(FolderOf)).ToList();
         return (
-            from file in run.Cluster.Nodes.SelectMany(node => node.Disk.Contents(), (node, it) => (Path: $"{node.Id}:{it.Key}", it.Value))
+            from file in run.Cluster.Nodes.SelectMany(VersionsOfFiles)
                 .Concat(run.Cluster.Bucket.Content.Objects.Select(it => (Path: it.Key, it.Value)))
             where !Has(file.Path, "tables/") && !former.Exists(each => Has(file.Path, each))
                 && (withTrash || !Has(file.Path, "/trash/"))

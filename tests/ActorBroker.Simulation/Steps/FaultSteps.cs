@@ -72,7 +72,8 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
     {
         KeepDown(node);
         run.Budget.LoseUnflushed(node);
-        StoredCopies.Inject(run, () => node.CutPower(kind));
+        if (node.HasAlwaysFlushed) node.CutPower(kind);
+        else StoredCopies.Inject(run, () => node.CutPower(kind));
     }
 
     private void KeepDown(Node node)

@@ -20,6 +20,11 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
 
     public static string RelativePathOf(string file) => file[(Node.DataFolder.Length + 1)..].Replace('\\', '/');
 
+    /// <summary>Whether a step's path names this file, or a directory that holds it.</summary>
+    public static bool Matches(string path, string file) => IsData(MemoryDisk.Native(file)) && file.Length > Node.DataFolder.Length
+        && (FileSystemName.MatchesSimpleExpression(path, RelativePathOf(file))
+            || FileSystemName.MatchesSimpleExpression($"{path}/*", RelativePathOf(file)));
+
     /// <summary>Tells the fault budget of the topics whose only replica takes writes on this node of a larger cluster.</summary>
     public static void NoteSingleReplicas(ScriptContext run, Node node) => run.Budget.TopicsWithoutSpare.UnionWith(
         from topic in run.Topics
@@ -78,12 +83,10 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private static List<string> Select(IEnumerable<string> files, string path)
     {
         var parts = path.Split('@');
-        var matches = files.Where(IsData).Where(file => path == "." || Matches(parts[0], file) || Matches($"{parts[0]}/*", file));
+        var matches = files.Where(file => path == "." ? IsData(file) : Matches(parts[0], file));
         return parts.Length == 1 ? [.. matches]
             : ushort.TryParse(parts[1], out var back) ? [.. matches.SkipLast(back).TakeLast(1)]
             : throw new ScriptException($"{path}: a number must follow the @");
-
-        static bool Matches(string pattern, string file) => FileSystemName.MatchesSimpleExpression(pattern, RelativePathOf(file));
     }
 
     private void AddEdit(Verbs verbs, string verb, Action<Node, string> edit) => verbs.AddForNodes($"{verb} NODES PATH", (node, step) =>

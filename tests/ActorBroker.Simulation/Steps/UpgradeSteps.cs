@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
-using ActorBroker.Testing;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Simulation.Steps;
@@ -120,34 +119,13 @@ internal sealed class UpgradeSteps(ScriptContext run, FaultSteps faults)
     /// <summary>Cuts the power of these nodes after they have made this many changes to their disks, or else at the end.</summary>
     private async Task InterruptAsync(Step step, Func<Task> act)
     {
-        var (victims, left, isCut) = (run.NodesOf(step), (int)step.Number(1), false);
-        Array.ForEach(victims, node => node.Disk.Fails = Fails);
+        var failure = new PowerFailure(run.World, run.NodesOf(step), (int)step.Number(1), node =>
+        {
+            faults.CutPower(node, PowerFailure.AnyKind(run.World.Random));
+            if (IsFinalized(node) && !IsRaised(node)) Report($"node {node.Id} used the new version before its format was durable");
+        });
         await act();
         await run.PauseAsync(0.5);
-        Cut();
-
-        bool Fails(DiskOperation call, string path)
-        {
-            if (call is DiskOperation.Open or DiskOperation.Read) return false;
-            if (left-- == 0)
-            {
-                run.World.AddTrace("fault", "the power fails", $"before {call} {path}");
-                run.World.After(TimeSpan.Zero, null, Cut);
-            }
-
-            return left < 0;
-        }
-
-        void Cut()
-        {
-            foreach (var node in isCut ? [] : victims)
-            {
-                node.Disk.Fails = null;
-                faults.CutPower(node, run.World.Random.Next(2) == 0 ? CrashKind.LoseUnflushed : CrashKind.TearWrites);
-                if (IsFinalized(node) && !IsRaised(node)) Report($"node {node.Id} used the new version before its format was durable");
-            }
-
-            isCut = true;
-        }
+        failure.Strike();
     }
 }

@@ -1,7 +1,6 @@
 using ActorBroker.Messages;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
-using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
 
@@ -16,6 +15,8 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 {
     /// <summary>Small, because each node fills 1% of its disk with reserve files.</summary>
     private const int DiskBytes = 64 << 20;
+
+    private const int ChangesBeforeCutMax = 40;
 
     /// <summary>A long fault outlasts every timeout. It runs under light load, which makes it cheap.</summary>
     private const int LongFaultOneIn = 4, LongFaultSlowdown = 40;
@@ -65,7 +66,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     public async Task CutPowerAsync(Node node)
     {
-        node.CutPower((CrashKind)world.Random.Next((int)CrashKind.LoseUnflushed, (int)CrashKind.LoseSectors + 1));
+        node.CutPower(PowerFailure.AnyKind(world.Random));
         await RestartAsync(node);
     }
 
@@ -174,7 +175,15 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     private Task KillAllAsync(Node node) => Task.WhenAll(nodes.Select(KillAsync));
 
-    private Task CutPowerOfAllAsync(Node node) => Task.WhenAll(nodes.Select(CutPowerAsync));
+    /// <summary>Cuts the power in the middle of a disk's work, and sometimes again while the nodes start.</summary>
+    private async Task CutPowerOfAllAsync(Node node)
+    {
+        var failure = new PowerFailure(
+            world, nodes, world.Random.Next(ChangesBeforeCutMax), each => each.CutPower(PowerFailure.AnyKind(world.Random)));
+        await Task.WhenAny(failure.Struck, world.Pause(LengthMax));
+        failure.Strike();
+        await Task.WhenAll(nodes.Select(RestartAsync).Append(world.Random.Next(3) == 0 ? CutPowerOfAllAsync(node) : Task.CompletedTask));
+    }
 
     private async Task StopAsync(Node node)
     {

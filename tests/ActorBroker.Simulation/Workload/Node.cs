@@ -76,7 +76,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     /// <summary>Every other pair of seeds has Windows' rules for open files. Odd and even seeds already differ in their faults.
     /// </summary>
-    public MemoryDisk Disk { get; } = new() { HasWindowsRules = world.Seed % 4 >= 2 };
+    public MemoryDisk Disk { get; } = new() { HasWindowsRules = world.Seed % 4 >= 2, CachesAcrossKills = true };
 
     /// <summary>The metadata of its latest process.</summary>
     public PublishedImage Metadata { get; private set; } = new();

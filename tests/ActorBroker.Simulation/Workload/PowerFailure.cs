@@ -1,0 +1,64 @@
+using ActorBroker.Simulation.World;
+using ActorBroker.Testing;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>Cuts the power of some nodes just before one of them makes a certain change to its disk.</summary>
+/// <remarks>An actor's turn takes no virtual time, so a cut at a chosen time never falls between a write and its flush, or into a
+/// node's start.</remarks>
+internal sealed class PowerFailure
+{
+    private readonly TaskCompletionSource _struck = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly VirtualWorld _world;
+    private readonly IReadOnlyList<Node> _victims;
+    private readonly Action<Node> _cut;
+    private int _changesLeft;
+
+    /// <param name="changes">How many still succeed, on all victims together.</param>
+    /// <param name="cut">Cuts a victim's power.</param>
+    public PowerFailure(VirtualWorld world, IReadOnlyList<Node> victims, int changes, Action<Node> cut)
+    {
+        (_world, _victims, _changesLeft, _cut) = (world, victims, changes, cut);
+        foreach (var node in victims) node.Disk.Calling += OnCall;
+    }
+
+    /// <summary>Selects the paths whose changes count.</summary>
+    public Predicate<string> Counts { get; init; } = _ => true;
+
+    /// <summary>Whether its change has come, which may be a moment before <see cref="Struck"/>.</summary>
+    public bool IsDue => _changesLeft < 0;
+
+    public Task Struck => _struck.Task;
+
+    public static CrashKind AnyKind(Random random) =>
+        (CrashKind)random.Next((int)CrashKind.LoseUnflushed, (int)CrashKind.LoseSectors + 1);
+
+    /// <summary>Cuts the power now, unless that has happened.</summary>
+    public void Strike()
+    {
+        if (!_struck.TrySetResult()) return;
+        foreach (var node in _victims)
+        {
+            node.Disk.Calling -= OnCall;
+            _cut(node);
+        }
+    }
+
+    private void OnCall(DiskOperation call, string path)
+    {
+        // Steps change the files of stopped nodes.
+        var isChange = call is not (DiskOperation.Open or DiskOperation.Read) && _victims.Any(node => node.Machine is not null);
+        if (!isChange || !Counts(path) || _changesLeft-- != 0) return;
+        _world.AddTrace("fault", "the power fails", $"before {call} {path}");
+
+        // The caller is in the middle of its turn, which must have no further effect.
+        foreach (var node in _victims)
+        {
+            node.Machine?.Stop();
+            node.Disk.FailAfter(0);
+            node.Disk.DropsPagesOfFailedFlush = false;    // a flush that never begins is not one that the disk has failed
+        }
+
+        _world.After(TimeSpan.Zero, null, Strike);
+    }
+}
