@@ -51,6 +51,9 @@ internal sealed class FlushTicket
     /// <summary>What opening the log has left to its first flush, if anything. It is sealed.</summary>
     internal DeferredFlush? Deferred { get; init; }
 
+    /// <summary>What follows the flush, if the log uses the shared log.</summary>
+    internal SharedLogEnrollment.Step? Enrollment { get; set; }
+
     /// <summary>Incremented by each truncation, which invalidates flushes that began earlier.</summary>
     internal int Generation { get; }
 
@@ -72,6 +75,7 @@ internal sealed class FlushTicket
             Deferred?.Run();
             foreach (var file in _held) FailedFlush.FlushOrMark(_files, file.File);
             if (_folder is not null) _files.FlushFolder(_folder);
+            Enrollment?.Run();
             IsDone = true;
         }
         catch (LogIOException failure)
@@ -81,7 +85,7 @@ internal sealed class FlushTicket
         }
         finally
         {
-            foreach (var file in _held) file.Release();
+            ReleaseFiles();
         }
     }
 
@@ -89,7 +93,13 @@ internal sealed class FlushTicket
     /// completed.</summary>
     public void Cancel()
     {
-        if (Interlocked.CompareExchange(ref _use, Use.Cancelled, Use.None) == Use.None) _held.ForEach(static file => file.Release());
+        if (Interlocked.CompareExchange(ref _use, Use.Cancelled, Use.None) == Use.None) ReleaseFiles();
+    }
+
+    private void ReleaseFiles()
+    {
+        foreach (var file in _held) file.Release();
+        Enrollment?.Segment?.Release();
     }
 
     /// <param name="Segment">A segment that was written to.</param>

@@ -20,6 +20,9 @@ internal sealed class LogGuard(string folder, OpenedLog opened, DeferredWrites d
     /// <summary>See <see cref="PartitionLog.TakeMark"/>.</summary>
     public bool IsMarked { get; set; }
 
+    /// <summary>Null without a shared log.</summary>
+    public SharedLogEnrollment? Enrollment { get; set; }
+
     public bool IsUsable => !_isClosed && _failure is null;
 
     /// <inheritdoc cref="PartitionLog.HasFailedToAppend"/>
@@ -56,15 +59,17 @@ internal sealed class LogGuard(string folder, OpenedLog opened, DeferredWrites d
         Maintenance?.CancelStart(_offsets.Start);
     }
 
-    /// <summary>Runs a change to the files, after the deferred ones. A failure leaves their state unknown and makes the log
-    /// unusable.</summary>
+    /// <summary>Runs a change to the files, after the deferred ones and outside the shared log. A failure leaves their state unknown and
+    /// makes the log unusable.</summary>
     public void Change(Action change) => ChangeConcurrently(() =>
     {
         FinishMaintenance();
+        Enrollment?.Leave();
         change();
     });
 
-    /// <summary>Like <see cref="Change"/>, for a change that neither depends on the deferred ones nor touches their files.</summary>
+    /// <summary>Like <see cref="Change"/>, for a change that neither depends on the deferred ones nor touches their files or a
+    /// segment that is not flushed.</summary>
     public void ChangeConcurrently(Action change)
     {
         IsMarked = true;

@@ -8,7 +8,7 @@ internal sealed class LogOffsets
 {
     internal LogOffsets(Offset start, Offset flushed, Offset end)
     {
-        (Start, HighWatermark, Flushed, End) = (start, start, flushed, end);
+        (Start, HighWatermark, Flushed, Durable, End) = (start, start, flushed, flushed, end);
         Verify();
     }
 
@@ -19,8 +19,11 @@ internal sealed class LogOffsets
     /// it.</summary>
     public Offset HighWatermark { get; private set; }
 
-    /// <summary>Records below this offset are durable. May be below <see cref="Start"/>.</summary>
+    /// <summary>Records below this offset are durable in the segments. May be below <see cref="Start"/>.</summary>
     public Offset Flushed { get; private set; }
+
+    /// <summary>Records below this offset are flushed, or have a durable copy in the <see cref="SharedLog"/>.</summary>
+    public Offset Durable { get; private set; }
 
     /// <summary>The log end offset: the offset of the next record.</summary>
     public Offset End { get; private set; }
@@ -48,6 +51,12 @@ internal sealed class LogOffsets
     internal void FlushedTo(Offset upTo)
     {
         Flushed = Offset.Max(Flushed, upTo);
+        DurableTo(upTo);
+    }
+
+    internal void DurableTo(Offset upTo)
+    {
+        Durable = Offset.Max(Durable, upTo);
         Verify();
     }
 
@@ -57,6 +66,7 @@ internal sealed class LogOffsets
         Check.That(end <= End);
         End = end;
         Flushed = Offset.Min(Flushed, end);
+        Durable = Offset.Min(Durable, end);
         Verify();
     }
 
@@ -71,7 +81,7 @@ internal sealed class LogOffsets
     internal void ResetAt(Offset at)
     {
         Check.That(Start <= at);
-        (Start, HighWatermark, Flushed, End) = (at, at, at, at);
+        (Start, HighWatermark, Flushed, Durable, End) = (at, at, at, at, at);
         Verify();
     }
 
@@ -80,6 +90,7 @@ internal sealed class LogOffsets
         Check.That(Start >= Offset.Zero);
         Check.That(Start <= HighWatermark);
         Check.That(HighWatermark <= End);
-        Check.That(Flushed <= End);
+        Check.That(Flushed <= Durable);
+        Check.That(Durable <= End);
     }
 }

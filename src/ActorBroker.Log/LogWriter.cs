@@ -95,10 +95,28 @@ internal sealed class LogWriter(
     /// <summary>Continues at the log's new end.</summary>
     public void OnTruncated() => (StagedEnd, _stagedEpoch) = (_offsets.End, _epochs.Last);
 
-    public FlushTicket BeginFlush()
+    public FlushTicket BeginFlush(bool isAwaited = false)
     {
         guard.EnsureUsable();
-        return flushes.Begin(guard.FlushFailed);
+        var ticket = flushes.Begin(guard.FlushFailed);
+        ticket.Enrollment = guard.Enrollment?.AfterFlush(_segments.Active, isAwaited);
+        return ticket;
+    }
+
+    public SharedFlush? TryBeginSharedFlush()
+    {
+        guard.EnsureUsable();
+        return guard.Enrollment?.TryBegin(_segments.Active, _offsets.End);
+    }
+
+    public bool CompleteSharedFlush(SharedFlush flush)
+    {
+        guard.EnsureUsable();
+        if (guard.Enrollment?.Complete(flush) != true) return false;
+
+        _offsets.DurableTo(flush.End);
+        NoteOffsets();
+        return true;
     }
 
     public void CompleteFlush(FlushTicket ticket, LogSettings settings)

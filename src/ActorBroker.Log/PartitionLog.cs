@@ -38,6 +38,7 @@ internal sealed class PartitionLog : IDisposable
         _reader = new LogReader(_segments);
         _search = new TimestampSearch(_segments);
         _guard = new LogGuard(folder, opened, _deferred);
+        _guard.Enrollment = opened.SharedLog is { } shared ? new SharedLogEnrollment(shared, folder, _guard.FlushFailed) : null;
         _writer = new LogWriter(files, folder, opened, _guard, _flushes, _deferred, clock, BeforeControlBatch);
         _start = new LogStartMover(opened, _guard, _writer, _deferred, _reader, clock);
         _compactor = new LogCompactor(files, folder, opened, _guard, _start, _reader, _deferred, clock);
@@ -70,6 +71,8 @@ internal sealed class PartitionLog : IDisposable
 
     /// <summary>Whether <see cref="BeginMaintenance"/> has work even without a new start.</summary>
     public bool HasDeferredMaintenance => _deferred.IsPending;
+
+    public int PendingSharedFlushes => _guard.Enrollment?.Pending ?? 0;
 
     /// <summary>The delayed records, or null if there are none. Retention and compaction preserve the data that they need.</summary>
     public WaitingRecords? DelayedRecords { get; internal set; }
@@ -463,7 +466,16 @@ internal sealed class PartitionLog : IDisposable
 
     /// <summary>Begins a flush of everything written so far. Give <see cref="FlushTicket.Run"/> to a thread that may block, then call
     /// <see cref="CompleteFlush"/>. Several may be under way.</summary>
-    public FlushTicket BeginFlush() => _writer.BeginFlush();
+    /// <param name="isAwaited">Acknowledgements wait for it, so the log prepares to use the shared log.</param>
+    public FlushTicket BeginFlush(bool isAwaited = false) => _writer.BeginFlush(isAwaited);
+
+    /// <summary>Begins to make everything written so far durable in the <see cref="RecoveryOptions.SharedLog"/>. Give the result to its
+    /// writer, then call <see cref="CompleteSharedFlush"/>. A few may be under way.</summary>
+    /// <returns>Null if that takes a flush of the log's own, or has to wait for the <see cref="PendingSharedFlushes"/>.</returns>
+    public SharedFlush? TryBeginSharedFlush() => _writer.TryBeginSharedFlush();
+
+    /// <returns>Whether the records before the flush's end are durable now.</returns>
+    public bool CompleteSharedFlush(SharedFlush flush) => _writer.CompleteSharedFlush(flush);
 
     /// <summary>Records the result of a flush.</summary>
     /// <exception cref="LogIOException">The flush failed. Durability is unknown, and the log rejects further operations.</exception>
@@ -488,6 +500,7 @@ internal sealed class PartitionLog : IDisposable
             DefersMaintenance = false;
             _guard.ChangeSideFiles(_guard.FinishMaintenance);
             Flush();
+            _guard.ChangeSideFiles(() => _guard.Enrollment?.Leave());
             var closer = new LogCloser(this, _files, _checkpoints, _producers, _snapshots);
             _guard.ChangeSideFiles(() => closer.Close(_flushes, _deferred, _clock));
         }
@@ -498,10 +511,11 @@ internal sealed class PartitionLog : IDisposable
         Dispose();
     }
 
-    /// <summary>Closes the file handles without flushing, as a crash would.</summary>
+    /// <summary>Closes the file handles as a crash would. It flushes only a segment that depends on the shared log.</summary>
     public void Dispose()
     {
         _guard.MarkClosed();
+        _guard.Enrollment?.Close();
         _deferred.Close();
         _segments.Dispose();
         _writtenEnd?.Dispose();

@@ -31,6 +31,10 @@ internal sealed record RecoveryOptions(bool HasKeptPower = false, int EpochMax =
     /// also exposes an older copy of that folder. The owner deletes it together with the log. Null keeps it in the folder.</summary>
     public string? WrittenEndPath { get; init; }
 
+    /// <summary>Allows <see cref="PartitionLog.TryBeginSharedFlush"/>. A log that has used it must be opened with it again, or after its
+    /// <see cref="Log.SharedLog.Recover"/>.</summary>
+    public SharedLog? SharedLog { get; init; }
+
     /// <summary>An earlier value of <see cref="PartitionLog.Facts"/>. It replaces the files that are missing, damaged or older.</summary>
     public byte[]? Facts { get; init; }
 

@@ -186,9 +186,13 @@ internal sealed class DiskFile : ILogFile
         }
     }
 
+    public void Flush() => Flush(onlyData: false);
+
+    public void FlushData() => Flush(onlyData: true);
+
     /// <remarks>The kernel reports a lost write to one caller only, so flushes are serialized and all fail after the first
     /// failure.</remarks>
-    public void Flush()
+    private void Flush(bool onlyData)
     {
         if (!_isDurable) return;
         lock (ListNode)
@@ -199,7 +203,7 @@ internal sealed class DiskFile : ILogFile
                 try
                 {
                     handle = Handle();
-                    DiskFlush.File(handle);
+                    DiskFlush.File(handle, onlyData);
                     if (_lostWrite is null) return;
                 }
                 catch (IOException cause) when (handle is not null)

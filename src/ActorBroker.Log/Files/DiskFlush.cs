@@ -44,17 +44,17 @@ internal static unsafe partial class DiskFlush
         }
 
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        var error = Synchronize(handle);
+        var error = Synchronize(handle, onlyData: false);
         return error == 0 || IsUnsupported(error) ? true : throw Failure("fsync", error);    // some network file systems lack it
     });
 
-    internal static void File(SafeFileHandle handle)
+    internal static void File(SafeFileHandle handle, bool onlyData = false)
     {
         if (OperatingSystem.IsWindows())
         {
             RandomAccess.FlushToDisk(handle);
         }
-        else if (Synchronize(handle) is not 0 and var error)
+        else if (Synchronize(handle, onlyData) is not 0 and var error)
         {
             throw Failure("fsync", error);
         }
@@ -69,7 +69,7 @@ internal static unsafe partial class DiskFlush
     }
 
     /// <returns>The error number, or 0.</returns>
-    private static int Synchronize(SafeFileHandle handle)
+    private static int Synchronize(SafeFileHandle handle, bool onlyData)
     {
         var isHeld = false;
         try
@@ -78,7 +78,7 @@ internal static unsafe partial class DiskFlush
             int error;
             do
             {
-                error = SynchronizeOnce((int)handle.DangerousGetHandle());
+                error = SynchronizeOnce((int)handle.DangerousGetHandle(), onlyData);
             }
             while (error == Interrupted);
             return error;
@@ -89,7 +89,7 @@ internal static unsafe partial class DiskFlush
         }
     }
 
-    private static int SynchronizeOnce(int descriptor)
+    private static int SynchronizeOnce(int descriptor, bool onlyData)
     {
         // On macOS, fsync leaves the data in the drive's cache. Use F_FULLFSYNC wherever the file system supports it.
         const int FullSync = 51;
@@ -99,7 +99,7 @@ internal static unsafe partial class DiskFlush
             if (!IsUnsupported(error)) return error;
         }
 
-        return Call(Unix.Sync, descriptor);
+        return Call(onlyData ? Unix.SyncData : Unix.Sync, descriptor);
     }
 
     private static int Call(nint function, int descriptor) =>
@@ -126,5 +126,6 @@ internal static unsafe partial class DiskFlush
     private static class Unix
     {
         public static readonly nint Sync = NativeFunctions.Find("fsync"), Close = NativeFunctions.Find("close");
+        public static readonly nint SyncData = OperatingSystem.IsLinux() ? NativeFunctions.Find("fdatasync") : Sync;
     }
 }

@@ -31,4 +31,7 @@ internal interface ILogFile : IDisposable
 
     /// <summary>Makes everything written so far durable (fsync). Safe from any thread while the file is open.</summary>
     void Flush();
+
+    /// <summary>Like <see cref="Flush"/>, but it may leave out the modification time (fdatasync).</summary>
+    void FlushData() => Flush();
 }

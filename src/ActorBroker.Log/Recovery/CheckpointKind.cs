@@ -28,7 +28,7 @@ internal enum CheckpointKind : byte
     /// <summary>See <see cref="LogDamage"/>: the first offsets of damaged ranges, padded with −1.</summary>
     Damage = 8,
 
-    /// <summary>Three values: the end offset after the last write, the epoch of its last batch, and the flushed offset.</summary>
+    /// <summary>Three values: the end offset after the last write, the epoch of its last batch, and the durable offset.</summary>
     WrittenEnd = 9,
 
     /// <summary>One value: see <see cref="LogDamage.CutTail"/>.</summary>
@@ -42,4 +42,10 @@ internal enum CheckpointKind : byte
 
     /// <summary>Two values: <see cref="LogErasures.AppliedTo"/>, and the end of an erasure. A higher end means a pending pass.</summary>
     Erased = 13,
+
+    /// <summary>Two values: the sectors of the shared log's ring, or 0 if it is empty, and the first one that is still needed.</summary>
+    SharedLog = 14,
+
+    /// <summary>Two values: see <see cref="SharedTailFile"/>.</summary>
+    SharedTail = 15,
 }

@@ -78,7 +78,7 @@ internal sealed class FolderInventory
                 || stem is LogCheckpoints.RecoveryPointName or LogCheckpoints.LogStartName or LogCheckpoints.CleanCloseName
                     or EpochHistory.FileName or CleanerCheckpoint.FileName or SealedSegments.FileName or AbortedIndex.FileName
                     or CleaningFiles.SwapName
-                    or WaitingRecords.FileName or LogDamage.FileName or LogDamage.CutTailFileName,
+                    or WaitingRecords.FileName or LogDamage.FileName or LogDamage.CutTailFileName or SharedTailFile.FileName,
             _ => false,
         };
     }

@@ -44,6 +44,11 @@ internal sealed class LogOpener
         _checkpoints = new LogCheckpoints(files, folder) { Deferred = options?.Deferred };
         _epochs = new EpochHistory(files, folder) { WritesChecksum = options is not null };
         EnsureFolder();
+        if (options?.SharedLog is { } shared)
+        {
+            SharedLogReplay.BeforeOpening(shared, folder, options.HasKeptPower && !FailedFlush.IsMarked(files, folder));
+        }
+
         new CleaningFiles(files, folder).Recover();
         var repaired = Path.Combine(folder, SegmentRewrite.FolderName);
         if (options is not null && files.FolderExists(repaired)) files.DeleteFolder(repaired);
@@ -58,7 +63,7 @@ internal sealed class LogOpener
         _hasUntrackedCommit = outsideNote is null
             ? options?.WrittenEndPath is null || _note is not null || HasKeptWrites
             : outsideNote.Committed == Offset.None;
-        _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Flushed;
+        _notedEnd = _note is null ? Offset.None : HasKeptWrites ? _note.Written.EndOffset : _note.Durable;
         _provenEnd = Offset.Max(_notedEnd, _hadCutDamage ? LostTail.ReadLostEnd(files, folder) : Offset.None);
     }
 
@@ -512,6 +517,7 @@ internal sealed class LogOpener
             HasCutTailFile = _inventory.HasCutTailFile,
             WrittenEnd = _settings.TracksWrittenEnd ? _writtenEnd : null,
             Facts = _facts,
+            SharedLog = _options?.SharedLog,
         };
     }
 

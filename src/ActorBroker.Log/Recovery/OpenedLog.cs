@@ -21,6 +21,9 @@ internal sealed record OpenedLog(
     /// <summary>Null unless <see cref="LogSettings.TracksWrittenEnd"/>.</summary>
     public WrittenEnd? WrittenEnd { get; init; }
 
+    /// <summary>See <see cref="RecoveryOptions.SharedLog"/>.</summary>
+    public SharedLog? SharedLog { get; init; }
+
     /// <summary>See <see cref="RecoveryOptions.Facts"/>.</summary>
     public required LogFacts Facts { get; init; }
 }

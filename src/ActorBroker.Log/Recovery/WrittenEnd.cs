@@ -37,8 +37,8 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     {
         var values = Checkpoint.Read(files, FilePath, CheckpointKind.WrittenEnd, ValueCount, out var isDamaged);
         WasDamaged = isDamaged;
-        return values is [var end, var epoch, var flushed, .. var rest]
-            ? new(new EpochEnd(new LeaderEpoch((int)epoch), new Offset(end)), new Offset(flushed), new Offset(rest.FirstOrDefault()))
+        return values is [var end, var epoch, var durable, .. var rest]
+            ? new(new EpochEnd(new LeaderEpoch((int)epoch), new Offset(end)), new Offset(durable), new Offset(rest.FirstOrDefault()))
             : null;
     }
 
@@ -47,7 +47,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     public void Resume(Note? found, LogOffsets offsets, LeaderEpoch epoch, Offset committed)
     {
         _committed = committed;
-        var noted = found is null ? default : (found.Written.EndOffset, found.Flushed, found.Committed);
+        var noted = found is null ? default : (found.Written.EndOffset, found.Durable, found.Committed);
         if (outside is not null && noted != (offsets.End, offsets.End, committed))
         {
             using (this) Write(offsets, epoch);
@@ -70,7 +70,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     {
         if (_file is null) return;
         _committed = Offset.Min(_committed, offsets.End);
-        Store(_file, offsets.End, _epoch, offsets.Flushed, _committed == Offset.None ? _committed : Committed(offsets));
+        Store(_file, offsets.End, _epoch, offsets.Durable, _committed == Offset.None ? _committed : Committed(offsets));
     }
 
     /// <summary>Call it before the log is shortened, because a claim that reappeared after a power failure would report a loss. A note
@@ -90,7 +90,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
         if (outside is null) return;
         _committed = Offset.Min(Committed(offsets), newEnd);
         using var file = files.Open(outside);
-        Store(file, kept.EndOffset, kept.Epoch, Offset.Min(offsets.Flushed, kept.EndOffset), _committed);
+        Store(file, kept.EndOffset, kept.Epoch, Offset.Min(offsets.Durable, kept.EndOffset), _committed);
         file.Flush();
     }
 
@@ -110,10 +110,10 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
 
     private Offset Committed(LogOffsets offsets) => Offset.Max(_committed, offsets.HighWatermark);
 
-    private void Store(ILogFile file, Offset end, LeaderEpoch epoch, Offset flushed, Offset committed)
+    private void Store(ILogFile file, Offset end, LeaderEpoch epoch, Offset durable, Offset committed)
     {
         Span<byte> bytes = stackalloc byte[Checkpoint.SizeOf(ValueCount)];
-        ReadOnlySpan<long> values = [end.Value, epoch.Value, flushed.Value, committed.Value];
+        ReadOnlySpan<long> values = [end.Value, epoch.Value, durable.Value, committed.Value];
         Checkpoint.EncodeInto(bytes, CheckpointKind.WrittenEnd, values[..ValueCount]);
         if (file is DiskFile onDisk) onDisk.Overwrite(bytes);
         else file.Write(bytes, 0);
@@ -121,5 +121,5 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
 
     /// <param name="Written">The end offset, with the epoch of the batch before it.</param>
     /// <param name="Committed"><see cref="Offset.None"/> if it was not tracked when the log was last written.</param>
-    public sealed record Note(EpochEnd Written, Offset Flushed, Offset Committed);
+    public sealed record Note(EpochEnd Written, Offset Durable, Offset Committed);
 }

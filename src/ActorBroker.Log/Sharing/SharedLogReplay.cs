@@ -1,0 +1,65 @@
+using ActorBroker.Log.Files;
+
+namespace ActorBroker.Log;
+
+/// <summary>Writes a shared log's entries into the segments that they came from. That changes nothing in a segment that has them, so it
+/// can be repeated after a crash at any step.</summary>
+/// <param name="scan">Null if the shared log is empty.</param>
+internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
+{
+    /// <summary>The logs that were enrolled.</summary>
+    public int Logs { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <inheritdoc cref="SharedLogScan.IsDamaged"/>
+    public bool IsDamaged => scan is { IsDamaged: true };
+
+    /// <summary>Ends the enrollment of a log that is being opened. It has one only if a flush or the node's own replay has failed, or if
+    /// that could not tell whether the log is whole.</summary>
+    /// <param name="hasKeptWrites">The segments have everything that was written to them, so they do not depend on the copy.</param>
+    public static void BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites)
+    {
+        if (SharedTailFile.Read(shared.Files, folder) is { IsDoubtful: false })
+        {
+            new SharedLogReplay(shared.Files, SharedLogScan.Read(shared.Files, shared.FilePath)).Run(folder);
+        }
+
+        if (SharedTailFile.Read(shared.Files, folder) is null) return;
+        if (!hasKeptWrites && !LostTail.HasCutDamage(shared.Files, folder))
+        {
+            LostTail.Mark(shared.Files, folder, hasCutDamage: true, lostEnd: null);
+        }
+
+        SharedTailFile.Delete(shared.Files, folder);
+    }
+
+    /// <summary>Makes a closed log independent of the shared log. If it may lack records, its file stays and says so.</summary>
+    /// <exception cref="LogIOException">A disk operation failed, and the log still needs its entries.</exception>
+    public void Run(string folder)
+    {
+        if (SharedTailFile.Read(files, folder) is not { IsDoubtful: false } enrolled) return;
+
+        Logs++;
+        var segment = Path.Combine(folder, SegmentFileName.Of(enrolled.Segment, SegmentFileName.Log));
+        var hasGap = files.FileExists(segment) && !TryWrite(segment, scan?.EntriesOf(enrolled.Token) ?? []);
+        if (hasGap || IsDamaged) SharedTailFile.Doubtful.Write(files, folder);
+        else SharedTailFile.Delete(files, folder);
+    }
+
+    /// <returns>False if an entry begins behind the segment's end, as in an older copy of the segment.</returns>
+    private bool TryWrite(string path, IReadOnlyList<SharedLogScan.Entry> entries)
+    {
+        using var segment = files.Open(path);
+        var (length, written) = (segment.Length, 0);
+        foreach (var (position, bytes) in entries.TakeWhile(entry => entry.Position <= length))
+        {
+            segment.Write(bytes.Span, position);
+            (length, written) = (Math.Max(length, (long)position + bytes.Length), written + 1);
+            Bytes += bytes.Length;
+        }
+
+        FailedFlush.FlushOrMark(files, segment);
+        return written == entries.Count;
+    }
+}
