@@ -24,6 +24,7 @@ using ActorBroker.Sessions.Fetching;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Shares;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Sharing;
 using ActorBroker.Testing;
 using ActorBroker.Topics;
 using ActorBroker.Transactions;
@@ -80,6 +81,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly NodeFaults? _faults;
     private readonly NodeViews _views;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly IActorRef _sharedLog;
     private readonly IActorRef _partitions;
     private readonly IActorRef _controller;
     private readonly IActorRef _clock;
@@ -119,6 +121,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers(_image);
+        _sharedLog = Context.ActorOf(SharedLogActor.Props(storage, settings.SharedLogBytes, _process), "shared-log");
         var watch = Context.ActorOf(PeerLivenessActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = _partitions = Context.ActorOf(
             Props.Create(
@@ -280,7 +283,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ICoordinatorRpc>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
         Receive<LeadershipTransferred>(_ => OnTransferred());
-        Receive<PartitionsClosed>(_ => OnPartitionsClosed());
+        Receive<PartitionsClosed>(_ => _sharedLog.Tell(new CloseSharedLog()));
+        Receive<SharedLogClosed>(_ => OnFilesClosed());
     }
 
     /// <summary>Restarts only the children named here ("janitor" is the retention scheduler). Each of the others either has state that only
@@ -598,7 +602,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnPartitionsClosed()
+    private void OnFilesClosed()
     {
         _stopClient?.Tell(new BrokerStopped());
         Context.Stop(Self);

@@ -151,6 +151,7 @@ public sealed class BrokerNode : IAsyncDisposable
         }
 
         var isTemporary = options.IsEmbedded && settings.DataDir.Length == 0;
+        settings = isTemporary && options.Files is null ? settings with { SharedLogBytes = 0 } : settings;    // nothing is flushed
         options = options with { Files = options.Files ?? new DiskFiles(isDurable: !isTemporary, settings.OpenFilesMax) };
         var temporary = isTemporary ? Path.Combine(Path.GetTempPath(), $"actorbroker-{Guid.NewGuid():N}") : null;
         var (folder, warnings) = await StartChecks.RunAsync(config, settings, temporary, options.Files, cancellationToken)

@@ -69,6 +69,9 @@ internal sealed record BrokerSettings(
 
     internal int EventLoops { get; init; }
 
+    /// <summary>0 if the node has no shared log.</summary>
+    internal long SharedLogBytes { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static BrokerSettings Read(Config config)
     {
@@ -109,6 +112,7 @@ internal sealed record BrokerSettings(
             Ingest = IngestSettings.Read(at.At("ingest")),
             Clock = ClockSettings.Read(at.At("clock")),
             EventLoops = ReadEventLoops(at.At("kafka")),
+            SharedLogBytes = ReadSharedLogBytes(at.At("storage")),
             Scrub = ScrubSettings.Read(at.At("storage")),
             KeepsEvents = at.At("events").Flag("enabled"),
             ObjectStore = ObjectStoreSettings.Read(at.At("object-store")),
@@ -215,4 +219,9 @@ internal sealed record BrokerSettings(
             }
         }
     }
+
+    private static long ReadSharedLogBytes(SettingsReader storage) =>
+        storage.Bytes("shared-log-size", 0, ByteSizes.GiB) is var bytes and (0 or >= Log.SharedLogWriter.FileBytesMin)
+            ? bytes
+            : throw storage.Wrong("shared-log-size", "is too small. Use at least 64k, or 0 for none");
 }

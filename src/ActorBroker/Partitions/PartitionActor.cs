@@ -14,6 +14,7 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Storage.Sharing;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -254,7 +255,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>Messages that need no response, and may arrive after the state that they were meant for.</summary>
     private static bool IsIgnorable(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or MemoryAvailable or DrainTick or FlushTick or Flushed
-            or FlushFailed or MaintenanceEnded or ColdReadEnded
+            or SharedFlushEnded or FlushFailed or MaintenanceEnded or ColdReadEnded
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick
             or TransferLeadership
             or CleaningCancelled or TierTick or RetryTick or ActorIdentity or RanksChanged or IRepairSignal or IReplicaRpc
@@ -316,8 +317,7 @@ internal sealed class PartitionActor : UntypedPersistentActor, IReplicaView
     /// <summary>The journal drops the hard state at its next compaction.</summary>
     private void Delete()
     {
-        var isUnflushed = Topic.FlushPolicy != FlushPolicy.BeforeAck && State is IActiveState { Replica.Log.Offsets: var offsets }
-            && offsets.Flushed < offsets.End;
+        var isUnflushed = State is IActiveState { Replica.Log.Offsets: var offsets } && offsets.Durable < offsets.End;
         Abandon();
         try
         {

@@ -25,8 +25,11 @@ internal interface IReplicatedLogHost
     /// it.</summary>
     bool DefersRead(ReplicaId to, long from, int bytes) => false;
 
-    /// <summary>Runs the flush off the actor's thread, then calls <see cref="ReplicatedLog.Flushed"/>.</summary>
+    /// <summary>Runs the flush off the actor's thread, then calls <see cref="ReplicatedLog.Flushed(FlushTicket)"/>.</summary>
     void Flush(FlushTicket ticket);
+
+    /// <summary>The same in the shared log. It is called only for a log that was opened with one.</summary>
+    void Flush(SharedFlush flush) => throw new NotSupportedException();
 
     /// <summary>The commit offset has advanced.</summary>
     void Committed(long end);

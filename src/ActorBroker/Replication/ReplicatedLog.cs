@@ -35,6 +35,11 @@ internal sealed class ReplicatedLog
     private long _flushedGeneration;
     private long _flushStartedAt;
 
+    /// <summary>The end of the last record that counts only once it is durable, and the end that the running flushes reach.</summary>
+    private Offset _awaitedEnd, _flushingEnd;
+
+    private bool _writesUnawaited;
+
     /// <param name="log">Just opened, and entirely durable.</param>
     /// <param name="epochs">The epochs of the log's records, and of the record before them.</param>
     /// <param name="mayLackTail">See <see cref="LogState.MayLackTail"/>.</param>
@@ -42,7 +47,7 @@ internal sealed class ReplicatedLog
         ReplicaId self, RaftOptions options, HardState stored, PartitionLog log, ImmutableArray<EpochStart> epochs,
         IReplicatedLogHost host, TimeProvider clock, Random random, bool mayLackTail = false)
     {
-        (_log, _host, _clock, _recoveredEnd) = (log, host, clock, log.Offsets.End);
+        (_log, _host, _clock, _recoveredEnd, _awaitedEnd) = (log, host, clock, log.Offsets.End, log.Offsets.End);
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
 
         // A damaged tail may have guessed epochs, and is then replaced although it was committed.
@@ -114,7 +119,7 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="RaftCore.HasLedSince"/>.</summary>
     public bool HasLedSince(long mark) => _core.HasLedSince(mark);
 
-    /// <summary>A flush is in progress.</summary>
+    /// <summary>A flush of the log's own files is in progress.</summary>
     public bool IsFlushing => _isFlushing;
 
     /// <summary>The end of the local records that count toward the majority.</summary>
@@ -193,21 +198,23 @@ internal sealed class ReplicatedLog
     /// an <see cref="AppendRequest"/> with the same bytes for each follower, which <see cref="Partitions.Replicas.Replica"/> sends. Next:
     /// <c>Segment.Append</c>, through <see cref="PartitionLog.WriteStaged"/>.</summary>
     /// <remarks>Requires <see cref="CanPropose"/>. The replica must get no other input between staging and this call.</remarks>
-    public void ProposeStaged()
+    /// <param name="isAwaited">False lets the batches count without a flush, as soon as all before them count. Only a replica without
+    /// peers may pass that, because recovery takes a log with <see cref="CountsOnlyFlushed"/> to have all that it has voted for.</param>
+    public void ProposeStaged(bool isAwaited = true)
     {
         Check.That(!_isPersisting && !_isCallingCore);
         var result = _core.Propose(checked((int)(_log.StagedEnd.Value - _log.Offsets.End.Value)));
         Check.That(result.Outcome == ProposeOutcome.Accepted);
         var hasFollowers = Membership.Voters.Length + Membership.Learners.Length > 1;
         using var batches = hasFollowers ? _log.CopyStaged(CopiedBytesMax) : null;
-        _proposed = (_log.Offsets.End.Value, _log.StagedEnd.Value, batches);
+        (_proposed, _writesUnawaited) = ((_log.Offsets.End.Value, _log.StagedEnd.Value, batches), !isAwaited);
         try
         {
             ExecuteEffects();
         }
         finally
         {
-            _proposed = default;
+            (_proposed, _writesUnawaited) = (default, false);
         }
     }
 
@@ -292,6 +299,22 @@ internal sealed class ReplicatedLog
         ExecuteEffects();
     }
 
+    /// <summary>The shared log has run or declined a flush, which may also be from before the log was reopened.</summary>
+    public void Flushed(SharedFlush flush, long startedAt)
+    {
+        if (_log.CompleteSharedFlush(flush))
+        {
+            Speed?.OnFlush(_clock.GetElapsedTime(startedAt));
+            _core.Durable(Math.Min(flush.End.Value, _core.LogEnd));
+        }
+        else
+        {
+            _flushingEnd = Offset.Zero;
+        }
+
+        ExecuteEffects();
+    }
+
     /// <summary>Flushes synchronously.</summary>
     public void FlushAtOnce()
     {
@@ -303,7 +326,7 @@ internal sealed class ReplicatedLog
     /// <summary>The log has been reset, as <see cref="IReplicatedLogHost.ResetLog"/> requested.</summary>
     public void WasReset()
     {
-        _flushGeneration++;
+        OnShortened();
         _core.StartedOver(_log.Offsets.Start.Value);
         ExecuteEffects();
     }
@@ -383,9 +406,9 @@ internal sealed class ReplicatedLog
         while (!_isPersisting && CountWritten());
 
         _isCallingCore = false;
-        if (CountsOnlyFlushed && !_isFlushing && IsAhead)
+        if (AwaitsFlush && IsAhead)
         {
-            BeginFlush();
+            MakeDurable();
         }
 
         if (_wasQuiesced && !_core.IsQuiesced)
@@ -399,14 +422,43 @@ internal sealed class ReplicatedLog
     /// <summary>The log has records that do not count toward the majority yet.</summary>
     private bool IsAhead => _core.DurableEnd < _core.LogEnd && _log.Offsets.End.Value > _core.DurableEnd && _core.Role != RaftRole.Stopped;
 
+    private bool AwaitsFlush => CountsOnlyFlushed && _awaitedEnd.Value > _core.DurableEnd;
+
+    /// <summary>Hands the log's end to the shared log if that takes it, and otherwise flushes the log's own files.</summary>
+    private void MakeDurable()
+    {
+        var isUnderWay = _isFlushing || _log.PendingSharedFlushes > 0;
+        if (isUnderWay && _flushingEnd >= _awaitedEnd)
+        {
+            return;
+        }
+
+        if (_log.TryBeginSharedFlush() is { } flush)
+        {
+            _flushingEnd = flush.End;
+            _host.Flush(flush);
+        }
+        else if (!isUnderWay)
+        {
+            BeginFlush();
+        }
+    }
+
+    /// <summary>The running flushes say nothing about the records that follow now.</summary>
+    private void OnShortened()
+    {
+        _flushGeneration++;
+        (_awaitedEnd, _flushingEnd) = (_log.Offsets.End, Offset.Zero);
+    }
+
     /// <summary>Produce path 6/8 (f): reports written records to Raft as durable; with <see cref="CountsOnlyFlushed"/>,
-    /// <see cref="Flushed"/> does that instead. The leader counts its own copy. A follower sends an <see cref="AppendResponse"/>, which
+    /// <c>Flushed</c> does that instead. The leader counts its own copy. A follower sends an <see cref="AppendResponse"/>, which
     /// takes steps 5 (c) to 6 (b) in the other direction. Next, on the leader:
     /// <see cref="Partitions.States.LeaderState.OnPeerMessage"/>. The leader's own count continues at step 7 (b).</summary>
     /// <returns>Whether the core may have new effects.</returns>
     private bool CountWritten()
     {
-        if (CountsOnlyFlushed || !IsAhead)
+        if (AwaitsFlush || !IsAhead)
         {
             return false;
         }
@@ -461,8 +513,8 @@ internal sealed class ReplicatedLog
                 FlushMembership(true);
                 return;
             case TruncateLog truncate:
-                _flushGeneration++;
                 Truncate(new Offset(truncate.EndOffset));
+                OnShortened();
                 return;
             case StartOver over:
                 _host.ResetLog(over.Leader, over.StartOffset, over.Epochs[^1].Epoch);
@@ -506,6 +558,7 @@ internal sealed class ReplicatedLog
     {
         Check.That(_log.Offsets.End.Value == offset);
         Check.That(_log.Append(batch, new LeaderEpoch(epoch)).Verdict == AppendVerdict.Appended);
+        _awaitedEnd = _log.Offsets.End;
     }
 
     /// <summary>Produce path 6/8 (e): appends the leader's batches that this log lacks. Next: <see cref="CountWritten"/>.</summary>
@@ -534,6 +587,7 @@ internal sealed class ReplicatedLog
     {
         var startedAt = Speed is null ? 0 : _clock.GetTimestamp();
         _log.WriteStaged();
+        _awaitedEnd = _writesUnawaited ? _awaitedEnd : _log.Offsets.End;
         Speed?.OnWrite(_clock.GetElapsedTime(startedAt));
     }
 
@@ -624,7 +678,7 @@ internal sealed class ReplicatedLog
     private void BeginFlush()
     {
         (_isFlushing, _flushStartedAt) = (true, _clock.GetTimestamp());
-        _flushedGeneration = _flushGeneration;
-        _host.Flush(_log.BeginFlush());
+        (_flushedGeneration, _flushingEnd) = (_flushGeneration, _log.Offsets.End);
+        _host.Flush(_log.BeginFlush(isAwaited: AwaitsFlush));
     }
 }

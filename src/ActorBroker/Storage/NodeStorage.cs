@@ -1,6 +1,9 @@
+using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Storage.Sharing;
+using ActorBroker.Versions;
 using Akka.Actor;
 
 namespace ActorBroker.Storage;
@@ -39,7 +42,18 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
 
     internal int PeerVersionMin => Identity?.PeerVersionMin ?? 0;
 
-    internal RecordDisposal Disposal => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Files, DataFolder, Clock, Space));
+    internal RecordDisposal Disposal =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Files, DataFolder, Clock, Space) { SharedLog = SharedLog });
+
+    internal SharedLog SharedLog { get; } = new(files, dataFolder);
+
+    internal SharedFlushQueue SharedFlushes { get; } = new();
+
+    /// <summary>Whether the directory's format keeps out the release that would ignore the shared log.</summary>
+    internal bool MayShareLog => PeerVersionMin >= ClusterFeature.SharedLog.Version;
+
+    /// <summary>What <see cref="Prepare"/> has recovered from the shared log; null if it was empty.</summary>
+    internal SharedLogReplay? Replay { get; private set; }
 
     /// <summary>The <c>RetentionSchedulerActor</c> replaces it.</summary>
     internal SinkHolds SinkHolds { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = SinkHolds.None;
@@ -88,13 +102,18 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Frees space for the start on a full disk, and reads the stored alarms. Call it before using any folder.</summary>
-    /// <exception cref="Log.LogIOException">A disk operation failed.</exception>
+    /// <summary>Frees space for the start on a full disk, replays the shared log, and reads the stored alarms. Call it before using any
+    /// folder.</summary>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Prepare()
     {
         DiskReserve.ReleaseForStartup(this);
+        Replay = MayShareLog || Files.FileExists(SharedLog.FilePath) ? SharedLog.Recover(PartitionsFolder) : null;
         Disposal.SetAside.Load();
     }
+
+    /// <summary>Why an erasure is not complete yet; null once the wipe with this mark has ended.</summary>
+    internal string? WhyInSharedLog(long wipe) => SharedLog.HasWiped(wipe) ? null : "the node's shared log is being overwritten";
 
     public static NodeStorage Of(ActorSystem system) => system.GetExtension<NodeStorage>()
         ?? throw new InvalidOperationException("The actor system was not started as a broker node.");

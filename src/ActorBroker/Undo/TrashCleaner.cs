@@ -43,7 +43,7 @@ internal sealed class TrashCleaner(NodeId self, NodeStorage storage, PublishedIm
         {
             return Reply(!Holds(topicId, name.Partition) && storage.Files.FolderExists(storage.FolderOf(name))
                 ? "the node is deleting its former replica"
-                : eraser.Advance(keys));
+                : eraser.Advance(keys) ?? storage.WhyInSharedLog(storage.SharedLog.LastWipe));
         }
         catch (LogIOException cause)
         {

@@ -17,9 +17,12 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>A worker of the previous release cannot open a table that was written at another location, and builds a new one.</summary>
     public static readonly ClusterFeature RestoredTables = new("restoring tables");
 
+    /// <summary>The previous release would ignore the file, and lose acknowledged records in a power failure.</summary>
+    public static readonly ClusterFeature SharedLog = new("one flush for all partitions of a node");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables];
+    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables, SharedLog];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

@@ -13,7 +13,7 @@ internal sealed class Machine : Setup
     private static readonly string[] DiskDispatchers =
     [
         "broker.io-dispatcher", "broker.flush-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher",
-        "broker.disk-probe-dispatcher",
+        "broker.disk-probe-dispatcher", "broker.shared-log-dispatcher",
     ];
 
     /// <summary>Akka passes no setup to schedulers and loggers, so they find their machine here.</summary>

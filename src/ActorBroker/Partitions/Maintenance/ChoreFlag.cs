@@ -1,6 +1,7 @@
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage.Sharing;
 
 namespace ActorBroker.Partitions.Maintenance;
 
@@ -28,6 +29,6 @@ internal sealed class ChoreFlag(PartitionActor actor, Replica replica)
     public void OnChecked() => _isMarked = HasPendingChore;
 
     private static bool IsPlain(object message) =>
-        message is Append or DrainTick or Fetch or CompleteFetch or AbandonFetch
+        message is Append or DrainTick or SharedFlushEnded or Fetch or CompleteFetch or AbandonFetch
             or ReplicaEnvelope { Message: AppendRequest or AppendResponse, CleanedTo: 0, RemoteRoot: null };
 }

@@ -26,6 +26,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
 
     private readonly ErasureInterval _interval = new(actor.PartitionContext.Storage.Clock);
     private Offset _appliedTo = replica.Log.Erasures.AppliedTo;
+    private long _wipe = actor.PartitionContext.Storage.SharedLog.LastWipe;
     private ICancelable? _timer;
     private bool _isPaused;
 
@@ -65,7 +66,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         Erasures.Expect(end);
         _interval.Hurry(end);
         actor.Leader?.Tiering?.HurryErasure(end);
-        return new ErasureChecked(request.Id, WhyInLog(end) ?? WhyInBucket(end));
+        return new ErasureChecked(request.Id, WhyInLog(end) ?? actor.PartitionContext.Storage.WhyInSharedLog(_wipe) ?? WhyInBucket(end));
     }
 
     public void Stop()
@@ -113,6 +114,7 @@ internal sealed class ErasureScheduler(IReplicaView actor, Replica replica, Comp
         else
         {
             _interval.OnPassEnded();
+            _wipe = actor.PartitionContext.Storage.SharedLog.RequestWipe();
             replica.Tier.ForgetCached();
             actor.Logger.Info("{0}: has applied the erasures before offset {1}", actor.PartitionContext.Name, Erasures.AppliedTo);
         }

@@ -162,6 +162,7 @@ internal sealed class RecoveringLog(PartitionActor actor, ReplicaState? stored, 
         {
             DistrustsCleanClose = actor.Stored.Unflushed != UnflushedLog.None,
             BeforeSegmentDeletion = Context.Storage.Disposal.SegmentRemoverOf(Context.TopicId, TieredLog.UploadedOffsetsIn),
+            SharedLog = Context.Storage.SharedLog,
             WrittenEndPath = notes.Prepare(Context.TopicId, number),
         });
         Report(Log, Log.Recovery);

@@ -13,6 +13,7 @@ using ActorBroker.Raft;
 using ActorBroker.Ranking;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Storage.Sharing;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -201,6 +202,9 @@ internal sealed class Replica : IReplicatedLogHost
     {
         switch (message)
         {
+            case SharedFlushEnded ended:
+                StepRaft(ended, static (raft, ended) => raft.Flushed(ended.Flush, ended.StartedAt));
+                return true;
             case PeerLiveness seen when _actor.HasPeers:
                 OnPeersSeen(seen);
                 return true;
@@ -376,7 +380,7 @@ internal sealed class Replica : IReplicatedLogHost
     public ReplicaState Encode(HardState state) =>
         ReplicaState.Of(PartitionContext.TopicId, Raft.Self.Incarnation, state, PartitionContext.Storage.Files.Boot);
 
-    /// <summary>Cancels timers and releases files and buffers, without flushing.</summary>
+    /// <summary>Cancels timers and releases files and buffers, without closing the log cleanly.</summary>
     public void Release()
     {
         Flushes.End();
@@ -445,6 +449,9 @@ internal sealed class Replica : IReplicatedLogHost
         _pendingFlush = ticket;
         _actor.Flushers.Run(ticket, isAwaited: Raft.CountsOnlyFlushed);
     }
+
+    void IReplicatedLogHost.Flush(SharedFlush flush) => PartitionContext.Storage.SharedFlushes.Add(
+        new SharedFlushEnded(flush, PartitionContext.Storage.Clock.GetTimestamp()), _actor.ActorContext.Self);
 
     /// <summary>The state reads the commit offset in <see cref="AfterRaftStep"/>.</summary>
     /// <remarks>The next write notes it on the disk. While a replica is away, that is too late: together with one that is restored from a

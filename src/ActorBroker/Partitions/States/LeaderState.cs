@@ -31,6 +31,7 @@ internal sealed class LeaderState : IActiveState
     private TracedAppends? _traced;
     private UnindexedEraser? _eraser;
     private int _stagedBytes;
+    private int _stagedUnawaited;
     private bool _isStopped;
 
     /// <summary>Null unless the log is tiered, or about to be.</summary>
@@ -146,7 +147,8 @@ internal sealed class LeaderState : IActiveState
             return;
         }
 
-        Raft.ProposeStaged();
+        // Without peers, records with acks=1 are committed when they are written, and so cost no flush.
+        Raft.ProposeStaged(isAwaited: _actor.HasPeers || _stagedUnawaited < _stagedBatches.Count);
         var written = 0L;
         foreach (var batch in _stagedBatches)
         {
@@ -156,7 +158,7 @@ internal sealed class LeaderState : IActiveState
 
         PartitionContext.Storage.Space.OnWritten(written);
         _stagedBatches.Clear();
-        _stagedBytes = 0;
+        (_stagedBytes, _stagedUnawaited) = (0, 0);
         Replica.Flushes.AfterWrite(Topic);
         Advance();
     }
@@ -224,6 +226,7 @@ internal sealed class LeaderState : IActiveState
         }
 
         _stagedBatches.Clear();
+        _stagedUnawaited = 0;
         foreach (var (command, producer) in _transactionStarts?.TakeAll() ?? [])
         {
             command.Batch.Dispose();
@@ -356,6 +359,7 @@ internal sealed class LeaderState : IActiveState
                 PartitionContext.Metrics.Traffic.CountWrite(records, command.Batch.Length + (command.Held?.Length ?? 0));
                 PartitionContext.Metrics.Traffic.CountRequest(PartitionContext.Name.Partition, command.Batch.Length);
                 _stagedBytes += command.Held?.Length ?? 0;
+                _stagedUnawaited += command.Acks == Acks.All ? 0 : 1;
                 AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, logAppendTime);
                 Keys?.OnStaged(command.Batch);
                 Collect(command.Batch);
@@ -399,7 +403,7 @@ internal sealed class LeaderState : IActiveState
     private void Advance()
     {
         _traced?.Advance(new Offset(Raft.DurableEnd), Log.Offsets.HighWatermark, Voters);
-        _written.Release(new Offset(Raft.DurableEnd), Tier.Start, _self);
+        _written.Release(Log.Offsets.End, Tier.Start, _self);
         _committed.Release(Offset.Min(Log.Offsets.HighWatermark, new Offset(Raft.EndReplicatedTo(InSyncMin))), Tier.Start, _self);
         if (IsUnderMinInSync && !TopicNames.IsInternal(PartitionContext.Name.Topic))
         {

@@ -31,6 +31,9 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <summary>How long a <see cref="SetAsideKind.Tail"/> stays. Zero keeps none.</summary>
     public TimeSpan TailRetention { get; private set; }
 
+    /// <summary>Has its copies of a removed directory's records wiped. Null for storage without a node.</summary>
+    public SharedLog? SharedLog { get; init; }
+
     public SetAsideFolder SetAside { get; } = new(files, dataFolder, clock);
 
     public TrashFolder Trash { get; } = new(files, dataFolder);
@@ -71,6 +74,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <param name="isUnflushed">The log has acknowledged records that a power failure could take.</param>
     public void RemoveFolder(string folder, Removal reason, Guid? topicId = null, bool isUnflushed = false)
     {
+        SharedLog?.RequestWipe();
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
         if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
         var fate = id is null ? null : _decisions?.FateOf(id.Value);
