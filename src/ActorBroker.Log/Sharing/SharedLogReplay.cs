@@ -20,7 +20,7 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
     /// <param name="hasKeptWrites">The segments have everything that was written to them, so they do not depend on the copy.</param>
     public static void BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites)
     {
-        if (SharedTailFile.Read(shared.Files, folder) is { IsDoubtful: false })
+        if (SharedTailFile.Read(shared.Files, folder) is { IsUnconfirmed: false })
         {
             new SharedLogReplay(shared.Files, SharedLogScan.Read(shared.Files, shared.FilePath)).Run(folder);
         }
@@ -38,12 +38,12 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
     /// <exception cref="LogIOException">A disk operation failed, and the log still needs its entries.</exception>
     public void Run(string folder)
     {
-        if (SharedTailFile.Read(files, folder) is not { IsDoubtful: false } enrolled) return;
+        if (SharedTailFile.Read(files, folder) is not { IsUnconfirmed: false } enrolled) return;
 
         Logs++;
         var segment = Path.Combine(folder, SegmentFileName.Of(enrolled.Segment, SegmentFileName.Log));
         var hasGap = files.FileExists(segment) && !TryWrite(segment, scan?.EntriesOf(enrolled.Token) ?? []);
-        if (hasGap || IsDamaged) SharedTailFile.Doubtful.Write(files, folder);
+        if (hasGap || IsDamaged) SharedTailFile.Unconfirmed.Write(files, folder);
         else SharedTailFile.Delete(files, folder);
     }
 

@@ -43,7 +43,8 @@ internal static class SharedLogSector
     /// <returns>The sector's place in its group; null unless it is intact and has this number.</returns>
     public static (int Index, int Count)? Read(ReadOnlySpan<byte> sector, long number)
     {
-        int index = BinaryPrimitives.ReadUInt16BigEndian(sector[IndexAt..]), count = BinaryPrimitives.ReadUInt16BigEndian(sector[CountAt..]);
+        int index = BinaryPrimitives.ReadUInt16BigEndian(sector[IndexAt..]);
+        int count = BinaryPrimitives.ReadUInt16BigEndian(sector[CountAt..]);
         return index < count && BinaryPrimitives.ReadUInt32BigEndian(sector[CrcAt..]) == CrcOf(sector, number) ? (index, count) : null;
     }
 

@@ -13,7 +13,7 @@ internal sealed class SharedTail(ILogFiles files, string folder, long? token, Sh
     private volatile bool _isFlushedForGood;
     private volatile bool _hasFailed;
 
-    public long Token => token ?? SharedTailFile.Doubtful.Token;
+    public long Token => token ?? SharedTailFile.Unconfirmed.Token;
 
     public Offset BaseOffset { get; init; }
 
@@ -93,7 +93,7 @@ internal sealed class SharedTail(ILogFiles files, string folder, long? token, Sh
     }
 
     private bool HasLeft() =>
-        SharedTailFile.Read(files, folder) is not { IsDoubtful: false } enrolled || (token is not null && enrolled.Token != token);
+        SharedTailFile.Read(files, folder) is not { IsUnconfirmed: false } enrolled || (token is not null && enrolled.Token != token);
 
     private SharedFile? TryShare()
     {

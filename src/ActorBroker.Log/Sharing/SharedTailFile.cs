@@ -10,17 +10,17 @@ internal sealed record SharedTailFile(long Token, Offset Segment)
     public const string FileName = "shared-log.checkpoint";
 
     /// <summary>The log has depended on entries that may not all have been replayed.</summary>
-    public static SharedTailFile Doubtful { get; } = new(Token: 0, Offset.Zero);
+    public static SharedTailFile Unconfirmed { get; } = new(Token: 0, Offset.Zero);
 
-    public bool IsDoubtful => Token == Doubtful.Token;
+    public bool IsUnconfirmed => Token == Unconfirmed.Token;
 
-    /// <returns>Null if there is none. A damaged one is <see cref="Doubtful"/>.</returns>
+    /// <returns>Null if there is none. A damaged one is <see cref="Unconfirmed"/>.</returns>
     public static SharedTailFile? Read(ILogFiles files, string folder) =>
         Checkpoint.Read(files, Path.Combine(folder, FileName), CheckpointKind.SharedTail, 2, out var isDamaged) switch
         {
             [var token, >= 0 and var segment] => new(token, new Offset(segment)),
             null when !isDamaged => null,
-            _ => Doubtful,
+            _ => Unconfirmed,
         };
 
     /// <summary>Durable.</summary>

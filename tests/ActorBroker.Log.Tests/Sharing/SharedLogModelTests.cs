@@ -39,7 +39,7 @@ public sealed class SharedLogModelTests
         public void Run()
         {
             (_node.Settings, _node.Disk.IgnoresFlushesIn) = (_node.Settings with { SegmentBytes = 20_000 }, ignoredFlushes);
-            for (var life = 0; life < 8; life++)
+            for (var process = 0; process < 8; process++)
             {
                 _node.Disk.FailAfter(_random.Next(600));
                 Assert.ThrowsAny<LogIOException>(RunSteps);

@@ -51,6 +51,35 @@ public sealed class HeldFormatLogTests
         golden.Verify();
     }
 
+    /// <summary>What a crash leaves in format 9. A release's fixtures are stopped cleanly, and so have an empty shared log.</summary>
+    [Fact]
+    public void The_shared_log_keeps_its_bytes()
+    {
+        var golden = new GoldenFile("shared-log");
+        var disk = new GoldenDisk(golden);
+        var shared = new SharedLog(disk.Files, "node");
+        shared.Connect(process: 7, ownFlushesPerCall: 1, static () => { });
+        using var writer = new SharedLogWriter(shared, SharedLogWriter.FileBytesMin);
+        using var log = PartitionLog.Open(disk.Files, Folder, Settings, disk.Files.Clock, new RecoveryOptions { SharedLog = shared });
+        for (var i = 0; i < 3; i++)
+        {
+            Append(log, Batch());
+            var ticket = log.BeginFlush(isAwaited: true);
+            ticket.Run();
+            log.CompleteFlush(ticket);
+            if (writer.NextJob(mayCreate: true) is not { } creation) continue;
+            creation.Run();
+            writer.Complete(creation);
+        }
+
+        Append(log, Batch());
+        var flush = log.TryBeginSharedFlush()!;
+        writer.Write([flush]);
+        Assert.True(log.CompleteSharedFlush(flush));
+        disk.AddChanges("shared");
+        golden.Verify();
+    }
+
     [Fact]
     public void Damage_files_keep_their_bytes()
     {

@@ -14,7 +14,7 @@ internal sealed record SharedFlushEnded(SharedFlush Flush, long StartedAt) : IDe
 internal sealed class SharedFlushQueue
 {
     private readonly ConcurrentQueue<(SharedFlushEnded Reply, IActorRef Replica)> _waiting = new();
-    private bool _isWriterAwake;
+    private bool _isWriterActive;
 
     /// <summary>Set before the shared log takes any flush.</summary>
     public IActorRef Writer { get; set; } = ActorRefs.Nobody;
@@ -22,12 +22,12 @@ internal sealed class SharedFlushQueue
     public void Add(SharedFlushEnded reply, IActorRef replica)
     {
         _waiting.Enqueue((reply, replica));
-        if (!Interlocked.Exchange(ref _isWriterAwake, true)) Writer.Tell(FlushesWait.Instance, ActorRefs.NoSender);
+        if (!Interlocked.Exchange(ref _isWriterActive, true)) Writer.Tell(FlushesWait.Instance, ActorRefs.NoSender);
     }
 
     public void TakeAll(List<(SharedFlushEnded Reply, IActorRef Replica)> taken)
     {
-        Interlocked.Exchange(ref _isWriterAwake, false);
+        Interlocked.Exchange(ref _isWriterActive, false);
         while (_waiting.TryDequeue(out var next)) taken.Add(next);
     }
 }
