@@ -43,7 +43,7 @@ internal enum CheckpointKind : byte
     /// <summary>Two values: <see cref="LogErasures.AppliedTo"/>, and the end of an erasure. A higher end means a pending pass.</summary>
     Erased = 13,
 
-    /// <summary>Two values: the sectors of the shared log's ring, or 0 if it is empty, and the first one that is still needed.</summary>
+    /// <summary>Three values: the sectors of the shared log's ring, the first one that is still needed, and its process.</summary>
     SharedLog = 14,
 
     /// <summary>Two values: see <see cref="SharedTailFile"/>.</summary>

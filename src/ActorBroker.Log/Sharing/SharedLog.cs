@@ -22,6 +22,9 @@ internal sealed class SharedLog(ILogFiles files, string dataFolder)
 
     public string FilePath { get; } = Path.Combine(dataFolder, FileName);
 
+    /// <summary>The upper half of this process's tokens.</summary>
+    public int Process => ProcessOf(Volatile.Read(ref _lastToken));
+
     /// <summary>The most that a log may hand over at once. Zero while the file takes nothing.</summary>
     public int EntryBytesMax { get => _entryBytesMax; set => _entryBytesMax = value; }
 
@@ -44,7 +47,8 @@ internal sealed class SharedLog(ILogFiles files, string dataFolder)
     public SharedLogReplay? Recover(string logsFolder)
     {
         files.DeleteFile(FilePath + DiskFiles.TemporarySuffix);
-        if (SharedLogScan.Read(files, FilePath) is not { } scan) return null;
+        var scan = SharedLogScan.Read(files, FilePath);
+        if (scan is { IsDamaged: false, Process: 0 }) return null;
 
         var replay = new SharedLogReplay(files, scan);
         foreach (var folder in files.ListFolders(logsFolder).Select(name => Path.Combine(logsFolder, name)))
@@ -80,6 +84,8 @@ internal sealed class SharedLog(ILogFiles files, string dataFolder)
 
     public bool HasWiped(long mark) => !MayHaveRecords || Volatile.Read(ref _wipesDone) >= mark;
 
+    internal static int ProcessOf(long token) => (int)(token >> 32);
+
     internal void OnWiped(long mark) => Volatile.Write(ref _wipesDone, mark);
 
     internal long NewToken() => Interlocked.Increment(ref _lastToken);
@@ -93,7 +99,7 @@ internal sealed class SharedLog(ILogFiles files, string dataFolder)
     {
         try
         {
-            SharedLogFile.Empty(files, FilePath);
+            SharedLogFile.Empty(files, FilePath, process: 0);
             return true;
         }
         catch (LogIOException)

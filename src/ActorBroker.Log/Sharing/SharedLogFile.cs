@@ -13,12 +13,14 @@ internal sealed class SharedLogFile : IDisposable
     /// <summary>A flush of records may wait behind so many zeros.</summary>
     private const int SectorsPerWipe = 512;
 
-    private const int HeaderValues = 2;
+    private const int HeaderValues = 3;
 
     private readonly ILogFile _file;
+    private readonly int _process;
     private long _writableEnd;
 
-    private SharedLogFile(ILogFile file, long sectors) => (_file, Sectors, _writableEnd) = (file, sectors, 2 * sectors);
+    private SharedLogFile(ILogFile file, long sectors, int process) =>
+        (_file, Sectors, _process, _writableEnd) = (file, sectors, process, 2 * sectors);
 
     /// <summary>The size of the ring. It is also the number of the first sector that is written, so that none has the number 0.</summary>
     public long Sectors { get; }
@@ -27,12 +29,12 @@ internal sealed class SharedLogFile : IDisposable
     public long WritableEnd { get => Volatile.Read(ref _writableEnd); set => Volatile.Write(ref _writableEnd, value); }
 
     /// <summary>Replaces the file, which must hold nothing that is needed.</summary>
-    public static SharedLogFile Create(ILogFiles files, string path, long bytes)
+    public static SharedLogFile Create(ILogFiles files, string path, long bytes, int process)
     {
         var (temporary, sectors) = (path + DiskFiles.TemporarySuffix, ((bytes / HeaderBytes) - 1) * SharedLogSector.PerPage);
         try
         {
-            using (var created = new SharedLogFile(files.Open(temporary), sectors))
+            using (var created = new SharedLogFile(files.Open(temporary), sectors, process))
             {
                 created.WriteHeader(firstNeeded: sectors);
                 created.Wipe(sectors, 2 * sectors);
@@ -46,24 +48,25 @@ internal sealed class SharedLogFile : IDisposable
         }
 
         files.FlushFolder(Path.GetDirectoryName(path)!);
-        return new SharedLogFile(files.Open(path), sectors);
+        return new SharedLogFile(files.Open(path), sectors, process);
     }
 
     /// <summary>Leaves only a header. A missing file would not tell whether records went with it.</summary>
-    public static void Empty(ILogFiles files, string path) => files.Replace(path, Header(sectors: 0, firstNeeded: 0));
+    /// <param name="process">0 if no log is enrolled.</param>
+    public static void Empty(ILogFiles files, string path, int process) => files.Replace(path, Header(sectors: 0, firstNeeded: 0, process));
 
     /// <returns>Null if both copies are damaged.</returns>
-    public static (long Sectors, long FirstNeeded)? ReadHeader(ILogFile file)
+    public static (long Sectors, long FirstNeeded, int Process)? ReadHeader(ILogFile file)
     {
-        (long Sectors, long FirstNeeded)? newest = null;
+        (long Sectors, long FirstNeeded, int Process)? newest = null;
         for (var position = 0; position < 2 * SharedLogSector.Bytes; position += SharedLogSector.Bytes)
         {
             var copy = new byte[Checkpoint.SizeOf(HeaderValues)];
             file.Read(copy, position);
-            if (Checkpoint.Decode(copy, CheckpointKind.SharedLog, HeaderValues) is [>= 0 and var sectors, >= 0 and var first]
-                && !(first < newest?.FirstNeeded))
+            var values = Checkpoint.Decode(copy, CheckpointKind.SharedLog, HeaderValues);
+            if (values is [>= 0 and var sectors, >= 0 and var first, var process] && first >= (newest?.FirstNeeded ?? 0))
             {
-                newest = (sectors, first);
+                newest = (sectors, first, (int)process);
             }
         }
 
@@ -83,7 +86,7 @@ internal sealed class SharedLogFile : IDisposable
     /// <summary>Durably gives up the sectors before this one.</summary>
     public void WriteHeader(long firstNeeded)
     {
-        _file.Write(Header(Sectors, firstNeeded), 0);
+        _file.Write(Header(Sectors, firstNeeded, _process), 0);
         _file.FlushData();
     }
 
@@ -103,9 +106,10 @@ internal sealed class SharedLogFile : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    private static byte[] Header(long sectors, long firstNeeded)
+    private static byte[] Header(long sectors, long firstNeeded, int process)
     {
-        var (header, copy) = (new byte[2 * SharedLogSector.Bytes], Checkpoint.Encode(CheckpointKind.SharedLog, sectors, firstNeeded));
+        var header = new byte[2 * SharedLogSector.Bytes];
+        var copy = Checkpoint.Encode(CheckpointKind.SharedLog, sectors, firstNeeded, process);
         copy.CopyTo(header, 0);
         copy.CopyTo(header, SharedLogSector.Bytes);
         return header;

@@ -40,7 +40,7 @@ internal abstract class SharedLogJob(List<SharedTail> tails)
         protected override bool TryChangeFile()
         {
             if (shared.Files.MeasureDisk(Path.GetDirectoryName(shared.FilePath)!).Usable < FreeBytesPerByte * bytes) return false;
-            File = SharedLogFile.Create(shared.Files, shared.FilePath, bytes);
+            File = SharedLogFile.Create(shared.Files, shared.FilePath, bytes, shared.Process);
             return true;
         }
     }
@@ -68,14 +68,16 @@ internal abstract class SharedLogJob(List<SharedTail> tails)
 
     /// <param name="file">Null if it is that of an earlier process.</param>
     /// <param name="wipeMark">The last request for a wipe that is then fulfilled.</param>
-    internal sealed class Retirement(SharedLog shared, SharedLogFile? file, List<SharedTail> tails, long wipeMark) : SharedLogJob(tails)
+    /// <param name="isLast">All logs are closed, so the next start need not look for enrolled ones.</param>
+    internal sealed class Retirement(SharedLog shared, SharedLogFile? file, List<SharedTail> tails, long wipeMark, bool isLast)
+        : SharedLogJob(tails)
     {
         public long WipeMark => wipeMark;
 
         protected override bool TryChangeFile()
         {
             file?.Dispose();
-            SharedLogFile.Empty(shared.Files, shared.FilePath);
+            SharedLogFile.Empty(shared.Files, shared.FilePath, isLast ? 0 : shared.Process);
             return true;
         }
     }

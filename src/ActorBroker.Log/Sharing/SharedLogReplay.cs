@@ -4,8 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>Writes a shared log's entries into the segments that they came from. That changes nothing in a segment that has them, so it
 /// can be repeated after a crash at any step.</summary>
-/// <param name="scan">Null if the shared log is empty.</param>
-internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
+internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
 {
     /// <summary>The logs that were enrolled.</summary>
     public int Logs { get; private set; }
@@ -13,7 +12,7 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
     public long Bytes { get; private set; }
 
     /// <inheritdoc cref="SharedLogScan.IsDamaged"/>
-    public bool IsDamaged => scan is { IsDamaged: true };
+    public bool IsDamaged => scan.IsDamaged;
 
     /// <summary>Ends the enrollment of a log that is being opened. It has one only if a flush or the node's own replay has failed, or if
     /// that could not tell whether the log is whole.</summary>
@@ -42,8 +41,9 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan? scan)
 
         Logs++;
         var segment = Path.Combine(folder, SegmentFileName.Of(enrolled.Segment, SegmentFileName.Log));
-        var hasGap = files.FileExists(segment) && !TryWrite(segment, scan?.EntriesOf(enrolled.Token) ?? []);
-        if (hasGap || IsDamaged) SharedTailFile.Unconfirmed.Write(files, folder);
+        var hasGap = files.FileExists(segment) && !TryWrite(segment, scan.EntriesOf(enrolled.Token));
+        var isFromOtherTime = SharedLog.ProcessOf(enrolled.Token) != scan.Process;    // one of the two is a copy
+        if (hasGap || isFromOtherTime || IsDamaged) SharedTailFile.Unconfirmed.Write(files, folder);
         else SharedTailFile.Delete(files, folder);
     }
 

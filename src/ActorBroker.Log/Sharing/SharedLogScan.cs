@@ -21,16 +21,18 @@ internal sealed class SharedLogScan
     /// <summary>Entries that were durable may be missing.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <returns>Null if the file says that it is empty. One that is missing counts as damaged.</returns>
+    /// <summary>The process whose tokens the file is for. 0 if no log was enrolled when it was emptied.</summary>
+    public int Process { get; private init; }
+
+    /// <summary>A file that is missing counts as damaged.</summary>
     /// <exception cref="LogIOException">The file cannot be read.</exception>
-    public static SharedLogScan? Read(ILogFiles files, string path)
+    public static SharedLogScan Read(ILogFiles files, string path)
     {
         using var file = files.FileExists(path) ? files.OpenExisting(path) : null;
-        if (file is null || SharedLogFile.ReadHeader(file) is not var (sectors, firstNeeded)) return new() { IsDamaged = true };
-        if (sectors == 0) return null;
+        if (file is null || SharedLogFile.ReadHeader(file) is not var (sectors, firstNeeded, process)) return new() { IsDamaged = true };
 
-        var scan = new SharedLogScan { _end = firstNeeded };
-        var buffer = new byte[SectorsPerRead * SharedLogSector.Bytes];
+        var scan = new SharedLogScan { _end = firstNeeded, Process = process };
+        var buffer = new byte[Math.Min(sectors, SectorsPerRead) * SharedLogSector.Bytes];
         for (var (number, end) = (firstNeeded, firstNeeded + sectors); number < end;)
         {
             var count = Math.Min(SectorsPerRead, Math.Min(end - number, sectors - (number % sectors)));

@@ -17,6 +17,7 @@ internal sealed class SharedLogWriter(SharedLog shared, long bytes) : IDisposabl
 
     private SharedLogFile? _file;
     private SharedLogJob? _job;
+    private bool _isClosing;
     private byte[] _payload = [], _sectors = [];
     private long _end, _firstNeeded, _wipedEnd, _endAtLastSweep, _wipeMark;
 
@@ -67,8 +68,8 @@ internal sealed class SharedLogWriter(SharedLog shared, long bytes) : IDisposabl
         _endAtLastSweep = _end;
     }
 
-    /// <summary>Takes no more entries. The next job flushes the logs and empties the file.</summary>
-    public void Retire() => (_isRetiring, shared.EntryBytesMax) = (shared.MayHaveRecords, 0);
+    /// <summary>Call it when all logs are closed. The remaining jobs empty the file.</summary>
+    public void BeginClose() => _isClosing = true;
 
     /// <summary>Run the job on another thread, and then call <see cref="Complete"/>.</summary>
     /// <param name="mayCreate">Whether the file may be created now.</param>
@@ -76,10 +77,11 @@ internal sealed class SharedLogWriter(SharedLog shared, long bytes) : IDisposabl
     public SharedLogJob? NextJob(bool mayCreate)
     {
         if (_job is not null) return null;
-        if (_isRetiring) return _job = new SharedLogJob.Retirement(shared, _file, TakeTails(), shared.LastWipe);
+        if (_isClosing) Retire();
+        if (_isRetiring) return _job = new SharedLogJob.Retirement(shared, _file, TakeTails(), shared.LastWipe, _isClosing);
         if (_file is { } file) return _job = NextReclaiming(file);
 
-        var isWanted = mayCreate && bytes > 0 && shared.OwnFlushes >= OwnFlushesBeforeCreation;
+        var isWanted = mayCreate && !_isClosing && bytes > 0 && shared.OwnFlushes >= OwnFlushesBeforeCreation;
         return _job = isWanted ? new SharedLogJob.Creation(shared, bytes) : null;
     }
 
@@ -117,6 +119,9 @@ internal sealed class SharedLogWriter(SharedLog shared, long bytes) : IDisposabl
         _file?.Dispose();
         (_job as SharedLogJob.Creation)?.File?.Dispose();
     }
+
+    /// <summary>Takes no more entries. The next job flushes the logs and empties the file.</summary>
+    private void Retire() => (_isRetiring, shared.EntryBytesMax) = (shared.MayHaveRecords, 0);
 
     private void Open(SharedLogFile file)
     {

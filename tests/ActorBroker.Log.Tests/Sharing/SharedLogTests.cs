@@ -141,6 +141,17 @@ public sealed class SharedLogTests
     }
 
     [Fact]
+    public void A_power_failure_before_a_failed_file_is_replaced_costs_no_tail()
+    {
+        Disk.Fail(DiskOperation.Flush, SharedLog.FileName);
+        _node.Write(0, "a");
+        _node.RunJobs(mayCreate: false);
+        _node.Restart(CrashKind.LoseUnflushed);
+
+        Assert.Equal(("a", false), (_node.ValuesOf(0)[^1], _node[0].Recovery.MayLackTail));
+    }
+
+    [Fact]
     public void A_log_whose_own_flush_fails_keeps_its_entries_until_it_is_reopened()
     {
         _node.Write(0, "a");
@@ -180,6 +191,8 @@ public sealed class SharedLogTests
     [InlineData("both headers")]
     [InlineData("shortened")]
     [InlineData("deleted")]
+    [InlineData("that of a clean stop")]
+    [InlineData("that of another process")]
     [InlineData("flip in the log's file")]
     public void Damage_counts_as_a_lost_tail_only_after_a_reboot(string damage)
     {
@@ -228,8 +241,8 @@ public sealed class SharedLogTests
         _node.Write(0, "a");
         _node.Close(0);
         _node.Close(1);
-        _node.Writer.Retire();
-        Assert.True(_node.RunJobs(mayCreate: false));
+        _node.Writer.BeginClose();
+        Assert.True(_node.RunJobs());
 
         Assert.Equal((0, 2 * SharedLogSector.Bytes), (Disk.OpenFiles, Disk.Peek(SharedPath).Length));
         _node.Restart(CrashKind.LoseUnflushed);
@@ -254,6 +267,8 @@ public sealed class SharedLogTests
         "zeros in the first group" => () => disk.Corrupt(SharedPath, FirstGroupAt, new byte[GroupBytes]),
         "both headers" => () => disk.Corrupt(SharedPath, 0, new byte[SharedLogFile.HeaderBytes]),
         "shortened" => () => disk.Shorten(SharedPath, FirstGroupAt + GroupBytes),
+        "that of a clean stop" => () => SharedLogFile.Empty(disk, SharedPath, process: 0),
+        "that of another process" => () => SharedLogFile.Create(disk, SharedPath, SharedLogBytes, process: 99).Dispose(),
         "deleted" => () => disk.DeleteFile(SharedPath),
         _ => (Action)(() => disk.Corrupt(Path.Combine(FolderOf(0), SharedTailFile.FileName), 10, [0x55])),
     })();

@@ -74,7 +74,7 @@ internal sealed class RecordDisposal(ILogFiles files, string dataFolder, TimePro
     /// <param name="isUnflushed">The log has acknowledged records that a power failure could take.</param>
     public void RemoveFolder(string folder, Removal reason, Guid? topicId = null, bool isUnflushed = false)
     {
-        SharedLog?.RequestWipe();
+        if (SharedLog is { MayHaveRecords: true } && files.FolderExists(folder)) SharedLog.RequestWipe();
         var id = reason == Removal.Unusable || !files.FolderExists(folder) ? null : topicId ?? FolderTopic.Read(files, folder);
         if (id is not null) new WrittenEnds(files, dataFolder).Delete(id.Value, PartitionOf(folder));
         var fate = id is null ? null : _decisions?.FateOf(id.Value);

@@ -48,6 +48,7 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
         Receive<CloseSharedLog>(_ =>
         {
             (_closer, _isPaused) = (Sender, false);
+            _writer.BeginClose();
             BeginJob();
         });
     }
@@ -108,8 +109,7 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(SweepTick), new SweepTick(), SweepInterval);
         }
 
-        if (_closer is not null) _writer.Retire();
-        if (!_isPaused && _writer.NextJob(mayCreate: _closer is null && _storage.MayShareLog) is { } job)
+        if (!_isPaused && _writer.NextJob(mayCreate: _storage.MayShareLog) is { } job)
         {
             (_worker ??= Context.ActorOf(Akka.Actor.Props.Create<Worker>().WithDispatcher(Dispatcher), "jobs")).Tell(job);
         }
