@@ -28,8 +28,9 @@ public sealed class BenchSuiteTests
             .ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
         Assert.Equal(
             [
-                "batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "many-batches", "many-clients", "one-in-flight",
-                "replicated-clients", "replicated-durable", "replicated-end-to-end", "replicated-light", "requests", "small-records",
+                "batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "many-batches", "many-clients",
+                "many-clients-acks-all", "one-in-flight", "replicated-acks-1", "replicated-clients", "replicated-durable",
+                "replicated-end-to-end", "replicated-light", "requests", "small-records",
             ],
             medians.Keys.Order(StringComparer.Ordinal));
         Assert.All(["requests", "fetch", "end-to-end"], load => Assert.True(medians[load].GetProperty("records").GetInt64() > 0));

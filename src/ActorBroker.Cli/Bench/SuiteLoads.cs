@@ -4,6 +4,7 @@ namespace ActorBroker.Cli.Bench;
 /// memory that has never been used, and the cost of its first use alone can halve the measured throughput.</summary>
 internal static class SuiteLoads
 {
+    private const short AllAcks = SuiteRunner.AllAcks;
     private const int SmallBytes = 100;
     private const int RecordBytes = ByteSizes.KiB;
     private const int BatchBytes = 16 * ByteSizes.KiB;
@@ -38,13 +39,19 @@ internal static class SuiteLoads
             runner => runner.EndToEndAsync()),
         new("many-clients", "produce, 1 KB, 64 connections, one in flight each",
             RequestRate,
-            runner => runner.ProduceFromManyAsync(connections: 64, batchBytes: 1, inFlight: 1, isReplicated: false, records: 1_000_000)),
+            runner => runner.ProduceFromManyAsync(connections: 64, batchBytes: 1, inFlight: 1, acks: 1, replicas: 1, records: 1_000_000)),
+        new("many-clients-acks-all", "produce, acks=all, one replica, 64 connections",
+            RequestRate,
+            runner => runner.ProduceFromManyAsync(connections: 64, batchBytes: 1, inFlight: 1, AllAcks, replicas: 1, records: 1_000_000)),
         new("many-batches", "produce, batches of 16 KB, 16 connections",
             Throughput,
-            runner => runner.ProduceFromManyAsync(connections: 16, BatchBytes, inFlight: 5, isReplicated: false, records: 1_000_000)),
+            runner => runner.ProduceFromManyAsync(connections: 16, BatchBytes, inFlight: 5, acks: 1, replicas: 1, records: 1_000_000)),
         new("replicated-clients", "produce, acks=all, 63 connections, one in flight each",
             RequestRate,
-            runner => runner.ProduceFromManyAsync(connections: 63, batchBytes: 1, inFlight: 1, isReplicated: true, records: 300_000)),
+            runner => runner.ProduceFromManyAsync(connections: 63, batchBytes: 1, inFlight: 1, AllAcks, replicas: 3, records: 300_000)),
+        new("replicated-acks-1", "produce, acks=1, three replicas, 63 connections",
+            RequestRate,
+            runner => runner.ProduceFromManyAsync(connections: 63, batchBytes: 1, inFlight: 1, acks: 1, replicas: 3, records: 300_000)),
         new("replicated-end-to-end", "10,000 records/s, acks=all, 16 partitions, end to end",
             [.. Latency, Cpu],
             runner => runner.ReplicatedEndToEndAsync(partitions: 16, rate: 10_000)),

@@ -3,15 +3,18 @@ using ActorBroker.Client;
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>Runs the suite's loads against one broker, each with a fresh topic if it needs one.</summary>
+/// <param name="topicSettings">For all its topics. A load's own settings override them.</param>
 /// <param name="scale">The factor for the loads' sizes.</param>
 /// <param name="durationMax">The time limit of a run.</param>
 internal sealed class SuiteRunner(
-    BrokerAdmin admin, BrokerMeter meter, double scale, TimeSpan durationMax, TextWriter warnings, CancellationToken cancellationToken)
+    BrokerAdmin admin, IReadOnlyDictionary<string, string> topicSettings, BrokerMeter meter, double scale, TimeSpan durationMax,
+    TextWriter warnings, CancellationToken cancellationToken)
 {
+    public const short AllAcks = -1;
+
     private const long BytesToRead = 1_000_000_000;
     private const int Rate = 1000;
     private const int ReplicasMax = 3;
-    private const short AllAcks = -1;
     private const int RecordBytes = ByteSizes.KiB;
     private const int LargeBatchBytes = 1_000_000;    // brokers accept a little over 1 MiB by default
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
@@ -26,22 +29,22 @@ internal sealed class SuiteRunner(
     }
 
     /// <summary>Sends from as many connections as there are partitions, spread evenly over the leaders.</summary>
-    /// <param name="isReplicated">Three replicas, or one per broker, and acks=all; otherwise one replica and acks=1.</param>
+    /// <param name="replicas">A smaller cluster gets one per broker.</param>
     /// <param name="configs">The topic's settings.</param>
     public async Task<RunResult> ProduceFromManyAsync(
-        int connections, int batchBytes, int inFlight, bool isReplicated, long records, Dictionary<string, string>? configs = null)
+        int connections, int batchBytes, int inFlight, short acks, int replicas, long records, Dictionary<string, string>? configs = null)
     {
         var brokers = await CountBrokersAsync();
-        await using var topic = await NewTopicAsync(connections, isReplicated ? Math.Min(brokers, ReplicasMax) : 1, configs);
+        await using var topic = await NewTopicAsync(connections, Math.Min(brokers, replicas), configs);
         var perLeader = Math.Max(1, connections / brokers);
-        var settings = new ProduceSettings(isReplicated ? AllAcks : (short)1, RecordBytes, batchBytes, perLeader, inFlight);
+        var settings = new ProduceSettings(acks, RecordBytes, batchBytes, perLeader, inFlight);
         return meter.Stop(await new ProduceRun(admin, topic.Name, settings)
             .RunAsync(meter.Start(() => Load(Scaled(records), durationMax)), cancellationToken));
     }
 
     /// <summary>Sends single records to replicas that flush before they acknowledge. Kafka knows the setting too.</summary>
     public Task<RunResult> ProduceDurablyAsync(int connections, long records) =>
-        ProduceFromManyAsync(connections, batchBytes: 1, inFlight: 1, isReplicated: true, records, new() { ["flush.messages"] = "1" });
+        ProduceFromManyAsync(connections, batchBytes: 1, inFlight: 1, AllAcks, ReplicasMax, records, new() { ["flush.messages"] = "1" });
 
     /// <summary>Reads a log that was just written, from its beginning to its end.</summary>
     public async Task<RunResult> FetchAsync()
@@ -96,8 +99,11 @@ internal sealed class SuiteRunner(
 
     private async Task<int> CountBrokersAsync() => Math.Max(1, (await admin.Brokers.MetadataAsync([], cancellationToken)).Brokers.Count);
 
-    private Task<BenchTopic> NewTopicAsync(int partitions = 1, int? replicas = null, Dictionary<string, string>? configs = null) =>
-        BenchTopic.CreateAsync(admin, partitions, mustKeep: false, warnings, cancellationToken, replicas, configs);
+    private Task<BenchTopic> NewTopicAsync(int partitions = 1, int? replicas = null, Dictionary<string, string>? configs = null)
+    {
+        var settings = (configs ?? []).UnionBy(topicSettings, setting => setting.Key).ToDictionary();
+        return BenchTopic.CreateAsync(admin, partitions, mustKeep: false, warnings, cancellationToken, replicas, settings);
+    }
 
     private Workload Load(long? records, TimeSpan? duration) => new(admin.Options.Clock, records, duration, rate: 0);
 

@@ -14,7 +14,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --runs 1 {Small}")).Ok().Lines;
 
         Assert.Matches("^LOAD +METRIC +a +b$", lines[0]);
-        Assert.Equal(14, lines[1..].Count(line => line[0] != ' '));
+        Assert.Equal(16, lines[1..].Count(line => line[0] != ' '));
         Assert.All(lines[1..], line => Assert.DoesNotContain(" - ", line, StringComparison.Ordinal));
         Assert.Empty(await BenchTopicsAsync());
     }
@@ -47,6 +47,31 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     }
 
     [Fact]
+    public async Task One_broker_is_compared_with_and_without_flushing()
+    {
+        var peers = $"--peer default={broker.Bootstrap} --peer os={broker.Bootstrap}";
+
+        var run = await RunAsync($"bench suite --loads replicated-clients {peers} --config os:flush.policy=os --runs 1 {Small}");
+
+        Assert.Matches("^LOAD +METRIC +default +os$", run.Ok().Lines[0]);
+    }
+
+    [Theory]
+    [InlineData("--config flush.policy=wrong", "")]
+    [InlineData("--config b:flush.policy=wrong", "a")]
+    [InlineData("--config b:flush.policy=os --config flush.policy=wrong", "b")]
+    public async Task A_setting_reaches_the_topics_of_its_peers_only(string options, string measured)
+    {
+        var peers = $"--peer a={broker.Bootstrap} --peer b={broker.Bootstrap}";
+
+        var run = await RunAsync($"bench suite --loads one-in-flight {peers} {options} --runs 1 --json {Small}");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("flush.policy", run.Error, StringComparison.Ordinal);
+        Assert.Equal(measured, string.Concat(run.Json.Select(line => line.GetProperty("broker").GetString()).Distinct()));
+    }
+
+    [Fact]
     public async Task Unreachable_broker_ends_the_suite() =>
         Assert.Contains(
             "no broker answers", (await RunAsync($"bench suite --peer x=127.0.0.1:1 {Small}")).FailedWith(1).Error,
@@ -73,6 +98,8 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("--peer a=127.0.0.1:1,18256,18257", "--peer a: '18256' is not HOST:PORT")]
     [InlineData("--peer a=127.0.0.1:1x", "--peer a: '127.0.0.1:1x' is not HOST:PORT")]
     [InlineData("--bootstrap 9092", "--bootstrap '9092' is not HOST:PORT")]
+    [InlineData("--config flush.policy", "--config 'flush.policy' is not NAME=VALUE")]
+    [InlineData("--peer a=127.0.0.1:1 --config b:flush.policy=os", "--config b:flush.policy: 'b' is not one of the peers: a")]
     [InlineData("--scale 0", "--scale 0 is not a number above 0")]
     public async Task Invalid_options_are_usage_errors(string options, string message) =>
         Assert.Contains(message, (await RunAsync($"bench suite {options}")).FailedWith(2).Error, StringComparison.Ordinal);

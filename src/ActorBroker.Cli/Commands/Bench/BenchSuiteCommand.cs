@@ -15,6 +15,8 @@ internal sealed class BenchSuiteCommand
 
     private readonly Option<string?> _loads = OptionFactory.Text(
         "--loads", $"Only these: {string.Join(", ", SuiteLoads.All.Select(load => load.Name))}.", "NAME,NAME");
+    private readonly Option<string[]> _configs = OptionFactory.Many(
+        "--config", "A setting of the topics of all peers, or of one, such as flush.policy=os; repeatable.", "[PEER:]NAME=VALUE");
     private readonly Option<long> _runs = OptionFactory.Number("--runs", "Runs per load; the median is shown.", "N", 1, 1000, 3);
     private readonly Option<long> _duration = OptionFactory.Number("--duration", "Maximum duration of a run.", "SECONDS", 1, 86_400, 10);
 
@@ -42,7 +44,7 @@ internal sealed class BenchSuiteCommand
         var it = new BenchSuiteCommand();
         return new Command("suite", "Run all loads on one or more brokers, and compare the results.")
         {
-            it._peers, it._loads, it._runs, it._duration, it._scale,
+            it._peers, it._loads, it._configs, it._runs, it._duration, it._scale,
         }.WithAction(io, it.RunAsync);
     }
 
@@ -56,6 +58,7 @@ internal sealed class BenchSuiteCommand
         try
         {
             Open(context, peers);
+            var settings = new SuiteTopicSettings(OptionFactory.Settings("--config", context.Get(_configs)), peers);
             SuitePeer? before = null;
             for (var run = 0; run < context.Get(_runs); run++)
             {
@@ -68,7 +71,7 @@ internal sealed class BenchSuiteCommand
                         await context.Io.Error.WriteLineAsync($"run {run + 1} of {context.Get(_runs)}: {load.Title}: {peer.Name}");
                     }
 
-                    if (await MeasureAsync(context, load, peer) is { } result) report.Add(load, peer, before, result);
+                    if (await MeasureAsync(context, load, peer, settings) is { } result) report.Add(load, peer, before, result);
                     else failures++;
                     before = peer;
                 }
@@ -101,11 +104,12 @@ internal sealed class BenchSuiteCommand
     }
 
     /// <returns>Null if the run fails. The other loads and brokers continue.</returns>
-    private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer)
+    private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer, SuiteTopicSettings settings)
     {
         using var meter = new BrokerMeter(peer.Processes, context.Io.Clock);
         var runner = new SuiteRunner(
-            peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
+            peer.Admin, settings.Of(peer), meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error,
+            context.Cancellation);
         try
         {
             return await load.RunAsync(runner);
