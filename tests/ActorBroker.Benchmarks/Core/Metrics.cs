@@ -6,6 +6,7 @@ namespace ActorBroker.Benchmarks.Core;
 internal sealed class Metrics
 {
     private readonly List<(string Row, string Server, int Set, double Value)> _values = [];
+    private readonly List<(string What, Goal Goal, double Value)> _results = [];
 
     /// <summary>The set that is being measured, from 0.</summary>
     public int Set { get; set; }
@@ -15,7 +16,10 @@ internal sealed class Metrics
 
     public void Add(string row, string server, double value) => _values.Add((row, server, Set, value));
 
-    /// <summary>Prints a table whose cells have the median of the sets, and each set's own median in parentheses.</summary>
+    /// <summary>Adds the current set's result for a goal.</summary>
+    public void Judge(string what, double value, Goal goal) => _results.Add((what, goal, value));
+
+    /// <summary>Prints the measurements and the goals. A cell has the median of the sets, and each set's own in parentheses.</summary>
     public void Print(string title)
     {
         string[] servers = [.. _values.Select(each => each.Server).Distinct()];
@@ -23,6 +27,13 @@ internal sealed class Metrics
         foreach (var row in _values.Select(each => each.Row).Distinct())
         {
             Console.WriteLine($"| {row} | {string.Join(" | ", servers.Select(server => Cell(row, server)))} |");
+        }
+
+        if (_results.Count > 0) Console.WriteLine($"\n| {title}: goals | measured | goal | result |\n| --- | --- | --- | --- |");
+        foreach (var same in _results.GroupBy(each => (each.What, each.Goal), each => each.Value))
+        {
+            var (what, goal) = same.Key;
+            Console.WriteLine($"| {what} | {Cell([.. same])} | {goal.Text} | {goal.Verdict(Median(same))} |");
         }
     }
 
@@ -32,12 +43,11 @@ internal sealed class Metrics
 
     private static string Text(double value) => value.ToString(value < 100 ? "G3" : "N0", CultureInfo.InvariantCulture);
 
+    private static string Cell(double[] sets) =>
+        sets.Any(double.IsFinite) ? $"{Text(Median(sets))} ({string.Join("; ", sets.Select(Text))})" : "";
+
     private double MedianOf(string row, string server, int set) =>
         Median(_values.Where(each => (each.Row, each.Server, each.Set) == (row, server, set)).Select(each => each.Value));
 
-    private string Cell(string row, string server)
-    {
-        double[] sets = [.. Enumerable.Range(0, Set).Select(set => MedianOf(row, server, set))];
-        return sets.Any(double.IsFinite) ? $"{Text(Median(sets))} ({string.Join("; ", sets.Select(Text))})" : "";
-    }
+    private string Cell(string row, string server) => Cell([.. Enumerable.Range(0, Set).Select(set => MedianOf(row, server, set))]);
 }

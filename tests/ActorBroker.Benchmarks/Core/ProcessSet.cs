@@ -10,6 +10,14 @@ namespace ActorBroker.Benchmarks.Core;
 internal sealed record Server(string Name, int Port, int[] ProcessIds, NodeFleet? Nodes = null)
 {
     public string Address => $"127.0.0.1:{Port}";
+
+    /// <summary>Of the suite's topics; null for the server's default.</summary>
+    public string? FlushPolicy { get; private init; }
+
+    public static IEnumerable<Server> ThereAndBack(List<Server> servers) => servers.Concat(Enumerable.Reverse(servers));
+
+    /// <summary>The same processes, in the same column.</summary>
+    public Server With(string flushPolicy) => this with { FlushPolicy = flushPolicy };
 }
 
 /// <summary>One set of fresh processes, which end when it is disposed.</summary>
@@ -48,12 +56,12 @@ internal sealed class ProcessSet(string[] builds, Tool tool, Metrics metrics, Ca
         return servers;
     }
 
-    /// <param name="flushing">Null starts the floor of one process.</param>
-    public async Task<Server> StartFloorAsync(string name, string? flushing)
+    /// <param name="nodes">1 or 3.</param>
+    public async Task<Server> StartFloorAsync(int nodes)
     {
         var (port, first) = (TakeConsecutivePorts(Floor.FloorNode.Ports), _floors.Count);
-        string[][] nodes = flushing is null ? [[]] : [["0", flushing], ["1", flushing], ["2", flushing]];
-        foreach (var node in nodes)
+        string[][] arguments = nodes == 1 ? [[]] : [["0"], ["1"], ["2"]];
+        foreach (var node in arguments)
         {
             var start = new ProcessStartInfo("dotnet", [typeof(Peer).Assembly.Location, "floor", $"{port}", .. node]);
             (start.RedirectStandardOutput, start.Environment["TMPDIR"]) = (true, Folder);
@@ -61,7 +69,7 @@ internal sealed class ProcessSet(string[] builds, Tool tool, Metrics metrics, Ca
             _ = await _floors[^1].StandardOutput.ReadLineAsync(end) ?? throw new InvalidOperationException("the floor has not started");
         }
 
-        return new Server(name, port, [.. _floors.Skip(first).Select(process => process.Id)]);
+        return new Server("floor", port, [.. _floors.Skip(first).Select(process => process.Id)]);
     }
 
     /// <summary>Adds fields of the suite's runs to the figures, in rows named by the load, the variant and the field.</summary>
@@ -73,7 +81,8 @@ internal sealed class ProcessSet(string[] builds, Tool tool, Metrics metrics, Ca
         }
     }
 
-    public void Dispose()
+    /// <summary>Ends all processes and deletes the nodes' data.</summary>
+    public void Stop()
     {
         _fleets.ForEach(fleet => fleet.Dispose());
         foreach (var floor in _floors)
@@ -83,6 +92,13 @@ internal sealed class ProcessSet(string[] builds, Tool tool, Metrics metrics, Ca
             floor.Dispose();
         }
 
+        _fleets.Clear();
+        _floors.Clear();
+    }
+
+    public void Dispose()
+    {
+        Stop();
         Directory.Delete(Folder, recursive: true);
     }
 

@@ -3,7 +3,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Core;
 
-/// <summary>One node with acks=1, with and without TLS.</summary>
+/// <summary>One node with its defaults, with and without TLS. All loads but one use acks=1.</summary>
 internal static class SingleNodeLoads
 {
     private const string Size = "--duration 2 --scale 0.4";
@@ -23,11 +23,11 @@ internal static class SingleNodeLoads
             return TlsSettings(certificate, key, tlsPorts[^1]);
         });
         List<Server> tls = [.. plain.Zip(tlsPorts, (server, port) => server with { Port = port })];
-        List<Server> withFloor = [.. plain, await set.StartFloorAsync("floor", flushing: null)];
+        List<Server> withFloor = [.. plain, await set.StartFloorAsync(nodes: 1)];
 
-        await set.Tool.SuiteAsync(plain, $"--loads requests,large-batches,fetch,many-clients --runs 2 {Size}");
+        await set.Tool.SuiteAsync(plain, $"--loads requests,large-batches,fetch,many-clients,many-clients-acks-all --runs 2 {Size}");
         await set.Tool.SuiteAsync(tls, $"--loads large-batches,fetch --runs 1 {Size}", "-F", client);
-        await RecordAsync(withFloor, "many-clients --runs 2", ProcessSet.Rate, ProcessSet.Cpu, "p999Ms");
+        await RecordAsync(withFloor, "many-clients,many-clients-acks-all --runs 2", ProcessSet.Rate, ProcessSet.Cpu, "p999Ms");
         await RecordAsync(plain, "requests --runs 2", ProcessSet.Rate, ProcessSet.Cpu);
         await RecordAsync(plain, "small-records --runs 2", "recordsPerSecond");
         await RecordAsync(plain, "batches-16k,many-batches --runs 4", Megabytes, CpuPerGigabyte, ProcessSet.Memory);
@@ -59,7 +59,7 @@ internal static class SingleNodeLoads
             await client.ReplayAsync(load, build.Address, "replay");
         }
 
-        foreach (var build in builds.Concat(Enumerable.Reverse(builds)).Concat(builds))
+        foreach (var build in Server.ThereAndBack(builds).Concat(builds))
         {
             var node = build.Nodes![1];
             var before = node.Cpu;

@@ -22,6 +22,11 @@ internal sealed class Tool(string path, CancellationToken end)
 
     /// <summary>Runs loads of the suite, which alternates between the servers.</summary>
     public Task<JsonNode[]> SuiteAsync(IEnumerable<Server> servers, string options, params IEnumerable<string> more) => RunAsync(
-        $"bench suite {options}",
-        servers.SelectMany(each => new[] { "--peer", $"{each.Name}={each.Address},{string.Join('+', each.ProcessIds)}" }).Concat(more));
+        $"bench suite {options}", servers.SelectMany(PeerOptions).Concat(more));
+
+    private static string[] PeerOptions(Server server) =>
+    [
+        "--peer", $"{server.Name}={server.Address},{string.Join('+', server.ProcessIds)}",
+        .. server.FlushPolicy is { } policy ? ["--config", $"{server.Name}:flush.policy={policy}"] : Array.Empty<string>(),
+    ];
 }

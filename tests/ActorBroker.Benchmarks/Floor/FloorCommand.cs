@@ -11,20 +11,15 @@ internal static class FloorCommand
     /// <returns>Exit code 2 for wrong arguments, and 1 for other errors. Without an error, the method never returns.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
-        if (args is not ([_] or [_, "0" or "1" or "2", .. [] or [FloorFlusher.PerPartition or FloorFlusher.SharedLog]])
-            || !int.TryParse(args[0], out var port) || port is < 1 or > PortMax)
+        if (args is not ([_] or [_, "0" or "1" or "2"]) || !int.TryParse(args[0], out var port) || port is < 1 or > PortMax)
         {
-            await Console.Error.WriteLineAsync(
-                $"usage: ActorBroker.Benchmarks floor PORT [0|1|2 [{FloorFlusher.PerPartition}|{FloorFlusher.SharedLog}]], "
-                + $"with a port from 1 to {PortMax}");
+            await Console.Error.WriteLineAsync($"usage: ActorBroker.Benchmarks floor PORT [0|1|2], with a port from 1 to {PortMax}");
             return 2;
         }
 
         try
         {
-            return args is [_, [var digit], .. var way]
-                ? new FloorNode(port, digit - '0', way.FirstOrDefault(FloorFlusher.PerPartition)).Run()
-                : await FloorServer.RunAsync(port);
+            return args is [_, [var digit]] ? new FloorNode(port, digit - '0').Run() : await FloorServer.RunAsync(port);
         }
         catch (SocketException cause)
         {

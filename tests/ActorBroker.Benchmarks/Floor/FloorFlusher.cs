@@ -5,26 +5,26 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Benchmarks.Floor;
 
-/// <summary>Makes written records durable in one of two ways: 16 threads flush the partitions' files, as a node does, or one thread
-/// copies the records to a shared log and flushes only that.</summary>
+/// <summary>Makes written records durable. One thread copies all that wait to a shared log, with one write and one flush and without a
+/// timer. Large batches flush their own files. Unlike a node, it reuses the log without flushing the partitions' files first.</summary>
 internal sealed class FloorFlusher
 {
-    public const string PerPartition = "flush-partitions", SharedLog = "flush-shared-log";
-
-    private const int Threads = 16;
     private const int SharedLogBytes = 16 * ByteSizes.MiB, PageBytes = 4 * ByteSizes.KiB;
+    private const int SharedBatchBytesMax = 256 * ByteSizes.KiB;
+    private const int OwnFileThreads = 16;
 
-    private readonly BlockingCollection<Work> _queue = [];
-    private readonly bool _isShared;
-    private readonly Action _onFlushed;
+    private readonly BlockingCollection<Small> _small = [];
+    private readonly BlockingCollection<Large> _large = [];
+    private readonly Action? _onFlushed;
 
     /// <param name="onFlushed">Called on a flushing thread.</param>
-    public FloorFlusher(string way, Action onFlushed)
+    public FloorFlusher(Action? onFlushed = null)
     {
-        (_isShared, _onFlushed) = (way == SharedLog, onFlushed);
-        for (var i = 0; i < (_isShared ? 1 : Threads); i++)
+        _onFlushed = onFlushed;
+        new Thread(FlushSharedLog) { IsBackground = true }.Start();
+        for (var i = 0; i < OwnFileThreads; i++)
         {
-            new Thread(_isShared ? FlushSharedLog : (ThreadStart)FlushPartitions) { IsBackground = true }.Start();
+            new Thread(FlushOwnFiles) { IsBackground = true }.Start();
         }
     }
 
@@ -33,31 +33,33 @@ internal sealed class FloorFlusher
     /// <returns>Completes when the records, which the file already has, are durable.</returns>
     public Task FlushAsync(SafeFileHandle file, ReadOnlySpan<byte> records)
     {
-        var work = new Work(file, _isShared ? records.ToArray() : [], new TaskCompletionSource());
-        _queue.Add(work);
-        return work.Done.Task;
+        // Responses are sent on other threads, so that the next flush starts at once.
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (records.Length > SharedBatchBytesMax) _large.Add(new Large(file, done));
+        else _small.Add(new Small(records.ToArray(), done));
+        return done.Task;
     }
 
     /// <summary>Like <see cref="DiskFlush"/>, it lets a preloaded library slow the function down.</summary>
     private static Synchronize Find(string function) =>
         Marshal.GetDelegateForFunctionPointer<Synchronize>(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), function));
 
-    private void FlushPartitions()
+    private void FlushOwnFiles()
     {
         var flush = Find("fsync");
-        foreach (var work in _queue.GetConsumingEnumerable())
+        foreach (var (file, done) in _large.GetConsumingEnumerable())
         {
             try
             {
-                Check.That(flush(work.File) == 0);
+                Check.That(flush(file) == 0);
             }
             catch (ObjectDisposedException)
             {
                 // The topic is deleted.
             }
 
-            work.Done.SetResult();
-            _onFlushed();
+            done.SetResult();
+            _onFlushed?.Invoke();
         }
     }
 
@@ -73,21 +75,25 @@ internal sealed class FloorFlusher
         }
 
         Check.That(flush(log) == 0);
-        for (var position = 0; ; position %= SharedLogBytes)
+        for (var position = 0; ;)
         {
-            List<Work> group = [_queue.Take()];
-            while (_queue.TryTake(out var next))
+            List<Small> group = [_small.Take()];
+            while (_small.TryTake(out var next))
             {
                 group.Add(next);
             }
 
-            RandomAccess.Write(log, group.ConvertAll(work => (ReadOnlyMemory<byte>)work.Records), position);
-            position += group.Sum(work => work.Records.Length);
+            var bytes = group.Sum(each => each.Records.Length);
+            position = position + bytes > SharedLogBytes ? 0 : position;
+            RandomAccess.Write(log, group.ConvertAll(each => (ReadOnlyMemory<byte>)each.Records), position);
+            position += bytes;
             Check.That(flush(log) == 0);
-            group.ForEach(work => work.Done.SetResult());
-            _onFlushed();
+            group.ForEach(each => each.Done.SetResult());
+            _onFlushed?.Invoke();
         }
     }
 
-    private sealed record Work(SafeFileHandle File, byte[] Records, TaskCompletionSource Done);
+    private sealed record Small(byte[] Records, TaskCompletionSource Done);
+
+    private sealed record Large(SafeFileHandle File, TaskCompletionSource Done);
 }

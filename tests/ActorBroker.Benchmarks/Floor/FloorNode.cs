@@ -9,13 +9,12 @@ using ActorBroker.Scheduling;
 namespace ActorBroker.Benchmarks.Floor;
 
 /// <summary>A lower bound for what one of three C# brokers does for <c>acks=all</c>: the leader writes the records and forwards the frame,
-/// each follower writes them and returns one byte, and the leader responds when the first such byte arrives. Each node has one thread,
-/// which flushes a connection once per iteration of its event loop. There is no validation, index, offsets or election. A baseline for the
-/// replicated loads of <c>bench suite</c>.</summary>
+/// each follower writes and flushes them and returns one byte, and the leader, which flushes meanwhile, responds when two nodes have them.
+/// Beside its <see cref="FloorFlusher"/>, each node has one thread, which sends once per connection and iteration of its event loop. There
+/// is no validation, index, offsets or election. A baseline for the replicated loads of <c>bench suite</c>.</summary>
 /// <param name="firstPort">Node n serves clients on this port plus n, and the other nodes three ports above.</param>
 /// <param name="node">0, 1 or 2.</param>
-/// <param name="flushing">How a topic with <c>flush.messages=1</c> becomes durable, see <see cref="FloorFlusher"/>.</param>
-internal sealed class FloorNode(int firstPort, int node, string flushing)
+internal sealed class FloorNode(int firstPort, int node)
 {
     public const int Ports = 2 * Nodes;
 
@@ -37,7 +36,7 @@ internal sealed class FloorNode(int firstPort, int node, string flushing)
     /// <summary>Connected on first use, when all three nodes are running.</summary>
     private FloorConnection[] Followers => field ??= [.. Enumerable.Range(0, Nodes - 1).Select(ConnectFollower)];
 
-    private FloorFlusher Flusher => field ??= new(flushing, _epoll.Wake);
+    private FloorFlusher Flusher => field ??= new(_epoll.Wake);
 
     /// <summary>Never returns.</summary>
     public int Run()

@@ -9,7 +9,7 @@ namespace ActorBroker.Benchmarks.Floor;
 /// <param name="nodes">The number of nodes. They listen on consecutive ports, and lead the partitions in turn.</param>
 internal sealed class FloorTopics(int firstPort, int nodes = 1)
 {
-    private const string NoFlushes = "only the floor of three processes flushes: start floor PORT 0, 1 and 2";
+    private const short AllAcks = -1;
 
     private static readonly (ApiKey Key, short VersionMax)[] Served =
     [
@@ -35,14 +35,15 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
         },
         ListOffsetsRequest { Topics: [var topic] } => StartOffsets(topic),
         CreateTopicsRequest { Topics: [var topic] } =>
-            Create(topic.Name, topic.NumPartitions, topic.Configs.Exists(each => each is { Name: "flush.messages", Value: "1" })),
+            Create(topic.Name, topic.NumPartitions, !topic.Configs.Exists(each => each is { Name: "flush.policy", Value: "os" })),
         DeleteTopicsRequest { TopicNames: [var name] } => Delete(name),
         _ => throw new NotSupportedException($"the floor serves only some loads of bench, not this {request?.GetType().Name}"),
     };
 
-    /// <returns>Completes when a served request's records are as durable as their topic demands.</returns>
+    /// <returns>Completes when a served request's records are on the disk: at once without <c>acks=all</c>, or if the
+    /// topic has <c>flush.policy=os</c>.</returns>
     public Task FlushAsync(IRequest? request, FloorFlusher flusher) =>
-        request is ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] }
+        request is ProduceRequest { Acks: AllAcks, TopicData: [{ PartitionData: [var data] } topic] }
         && _topics.GetValueOrDefault(topic.Name)?[data.Index] is { IsDurable: true } file
             ? file.FlushAsync(flusher, data.Records.GetValueOrDefault().Span)
             : Task.CompletedTask;
@@ -72,11 +73,6 @@ internal sealed class FloorTopics(int firstPort, int nodes = 1)
 
     private CreateTopicsResponse Create(string name, int partitions, bool isDurable)
     {
-        if (isDurable && nodes == 1)
-        {
-            return new() { Topics = [new() { Name = name, ErrorCode = (short)ErrorCode.InvalidConfig, ErrorMessage = NoFlushes }] };
-        }
-
         _topics[name] = [.. Enumerable.Range(0, partitions).Select(_ => new PartitionFile { IsDurable = isDurable })];
         return new() { Topics = [new() { Name = name }] };
     }
