@@ -11,7 +11,6 @@ namespace ActorBroker.Node.Tests;
 public sealed class FailedFsyncTests : IDisposable
 {
     private const string Failure = "fsync failed: Input/output error";
-    private static readonly (string, string) BeforeAck = ("flush.policy", "before-ack");
 
     /// <summary>Otherwise a new partition can store its first term before the test has made fsync fail.</summary>
     private static readonly string[] ActivatesOnFirstUse = ["--set", "broker.partition.prepared-max=0"];
@@ -34,7 +33,7 @@ public sealed class FailedFsyncTests : IDisposable
     public async Task Record_is_not_acknowledged_after_a_failed_fsync_and_the_restart_writes_the_segment_again()
     {
         var client = await StartAsync();
-        await client.CreateTopicAsync("t", 1, BeforeAck);
+        await client.CreateTopicAsync("t");
         _calls.InterruptFsync("*");
         Assert.Equal(0, await client.ProduceAsync("t", 0, "kept"));
 
@@ -60,7 +59,7 @@ public sealed class FailedFsyncTests : IDisposable
     public async Task Partition_recovers_without_a_restart_when_fsync_works_again(string pattern)
     {
         var client = await StartAsync(ActivatesOnFirstUse);
-        await client.CreateTopicAsync("t", 1, BeforeAck);
+        await client.CreateTopicAsync("t");
         _calls.FailFsync(pattern);
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
         await _node.AwaitLineAsync("It recovers by itself once the disk works. Next attempt in 2 s");
@@ -121,7 +120,7 @@ public sealed class FailedFsyncTests : IDisposable
     {
         const int Partitions = 250;
         var client = await StartAsync("--set", "broker.storage.open-files-max=100");
-        await client.CreateTopicAsync("t", 1, ("flush.messages", "2"));
+        await client.CreateTopicAsync("t", 1, ("flush.policy", "os"), ("flush.messages", "2"));
         await client.CreateTopicAsync("others", Partitions);
         await client.ProduceAsync("t", 0, "unflushed");
 

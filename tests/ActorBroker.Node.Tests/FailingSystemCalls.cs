@@ -23,12 +23,16 @@ internal sealed class FailingSystemCalls : IDisposable
             return result;
         }
 
-        int fsync(int file) {
+        static int flush(long call, int file) {
             static __thread int calls;
             if (fails('F', file)) { errno = EIO; return -1; }
             if (fails('I', file) && ++calls % 3) { errno = EINTR; return -1; }
-            return syscall(SYS_fsync, file);
+            return syscall(call, file);
         }
+
+        int fsync(int file) { return flush(SYS_fsync, file); }
+
+        int fdatasync(int file) { return flush(SYS_fdatasync, file); }
 
         int close(int file) {
             int failing = fails('C', file), result = syscall(SYS_close, file);

@@ -13,6 +13,7 @@ namespace ActorBroker.Cli.Tests.Remedies;
 public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
 {
     private const string Tiered = "--partitions 1 --config remote.storage.enable=true --config remote.log.upload.interval.ms=100";
+    private const string Unflushed = "--config flush.policy=os";
 
     private readonly FailingFiles _files = new(isDurable: false) { DiskBytes = 100L * 1024 * ByteSizes.MiB };
     private readonly TemporaryFolder _outside = new();
@@ -133,7 +134,7 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
     [Trait("Remedy", "damage")]
     public async Task A_lost_tail_is_ended_like_any_other_alarm()
     {
-        await _cluster.CreateOrdersAsync();
+        await _cluster.CreateOrdersAsync(Unflushed);
         var segment = Assert.Single(_cluster.SegmentsIn("partitions/orders-0"));
         var flushed = await File.ReadAllBytesAsync(segment);
         await _cluster.WriteAsync("lost");
@@ -305,8 +306,8 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
 
     private async Task LosePowerAsync()
     {
-        await _cluster.CreateOrdersAsync();
-        await _cluster.SucceedAsync("topics create carts --partitions 1");
+        await _cluster.CreateOrdersAsync(Unflushed);
+        await _cluster.SucceedAsync($"topics create carts --partitions 1 {Unflushed}");
         await _cluster.ProduceAsync("carts", ["a"]);
         await SnapshotRunningNodeAsync();
         await _cluster.WriteAsync("unflushed");

@@ -24,9 +24,9 @@ public sealed class DiskRemedyTests : RemedyFixture, IDisposable
     [Trait("Remedy", "slow-disk")]
     public async Task A_slow_disk_is_drained_and_replaced()
     {
-        await StartAsync(nodes: 3, "--config flush.policy=before-ack");
+        await StartAsync(nodes: 3);
         DelayDisk(3, TimeSpan.FromMilliseconds(300));
-        await Cluster.SucceedAsync("topics create load --partitions 1 --config flush.policy=before-ack");
+        await Cluster.SucceedAsync("topics create load --partitions 1");
         var reported = User.ExpectAsync("slow-disk", "3", "cluster drain 3 --wait");
         await Eventually.TrueAsync(async () =>
         {

@@ -11,6 +11,9 @@ public sealed class ActivationTests
     private const string Folder = "t-0";
     private static readonly int[] Nodes = [1, 2, 3];
 
+    /// <summary>Only a topic that acknowledges unflushed records defers the flush of its activation.</summary>
+    private static readonly (string, string)[] Unflushed = [("flush.policy", "os")];
+
     [Fact]
     public async Task A_small_topic_has_its_files_before_its_first_record()
     {
@@ -49,7 +52,7 @@ public sealed class ActivationTests
     [InlineData(1)]
     public async Task The_first_record_waits_for_no_fsync_of_its_log(int records)
     {
-        await using var trio = await StartAsync(records);
+        await using var trio = await StartAsync(records, Unflushed);
         Array.ForEach(Nodes, node => trio[node].Files.Unflushable = Folder);
 
         Assert.Equal(records, await trio.StoreAsync(1, "first"));
@@ -61,7 +64,7 @@ public sealed class ActivationTests
     [InlineData(1)]
     public async Task A_replica_whose_activation_a_power_failure_undid_elects_no_leader_without_its_records(int records)
     {
-        await using var trio = await StartAsync(records);
+        await using var trio = await StartAsync(records, Unflushed);
         var folder = FolderOf(trio, 2);
         var before = records == 0 ? [] : Directory.GetFiles(folder).ToDictionary(path => path, File.ReadAllBytes);
         trio.CutOff(3);
@@ -91,7 +94,7 @@ public sealed class ActivationTests
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Once_the_activation_is_flushed_a_missing_folder_is_reported_as_lost_records()
     {
-        await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.idle-timeout=1h"], []);
+        await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.idle-timeout=1h"], Unflushed);
         await trio.StoreAsync(1, "a");
         await trio.AreSameAsync(Nodes);
         await ElapseAsync(trio, ActivationFlush.DelayMin + TimeSpan.FromSeconds(1));
@@ -108,7 +111,7 @@ public sealed class ActivationTests
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_failure_of_the_deferred_flush_takes_the_replica_offline_until_the_disk_works()
     {
-        await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.prepared-max=0"], []);
+        await using var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.prepared-max=0"], Unflushed);
         trio[2].Files.Unflushable = Folder;
         await trio.StoreAsync(1, "a");
 
@@ -128,9 +131,9 @@ public sealed class ActivationTests
     }
 
     /// <summary>A passivated group that holds no record, or one.</summary>
-    private static async Task<ReplicaTrio> StartAsync(int records)
+    private static async Task<ReplicaTrio> StartAsync(int records, params (string, string)[] configs)
     {
-        var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.idle-timeout=2s", "broker.partition.prepared-max=0"], []);
+        var trio = await ReplicaTrio.StartAsync(Nodes, ["broker.partition.idle-timeout=2s", "broker.partition.prepared-max=0"], configs);
         if (records > 0)
         {
             await trio.StoreAsync(1, "earlier");

@@ -25,7 +25,7 @@ public sealed class ParallelFlushTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Sixteen_partitions_flush_at_once_and_none_acknowledges_early()
     {
-        await CreateAsync("held", 20, ("flush.policy", "before-ack"));
+        await CreateAsync("held", 20);
         HoldFlushes();
 
         Task<long>[] writes = [.. Enumerable.Range(0, 20).Select(partition => ProduceAsync("held", partition))];
@@ -39,8 +39,8 @@ public sealed class ParallelFlushTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task An_acknowledgement_does_not_wait_for_the_roll_of_another_topic()
     {
-        await CreateAsync("durable", 1, ("flush.policy", "before-ack"));
-        await CreateAsync("held", 1, ("segment.bytes", "200"));
+        await CreateAsync("durable", 1);
+        await CreateAsync("held", 1, ("flush.policy", "os"), ("segment.bytes", "200"));
         HoldFlushes();
         await ProduceAsync("held", 0);
         await Eventually.TrueAsync(() => Volatile.Read(ref _held) == 1);
@@ -58,10 +58,10 @@ public sealed class ParallelFlushTests : IAsyncLifetime, IDisposable
     };
 
     /// <summary>Gives each partition one record, so that its log is open.</summary>
-    private async Task CreateAsync(string topic, int partitions, (string, string) setting)
+    private async Task CreateAsync(string topic, int partitions, params (string, string)[] settings)
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
-        await client.CreateTopicAsync(topic, partitions, setting);
+        await client.CreateTopicAsync(topic, partitions, settings);
         await Task.WhenAll(Enumerable.Range(0, partitions).Select(partition => ProduceAsync(topic, partition)));
     }
 

@@ -53,8 +53,7 @@ public sealed class PartitionFailureTests
     public async Task Waiting_consumer_gets_an_error_when_its_partition_becomes_unreadable()
     {
         var files = new FailingFiles();
-        await using var node = await BrokerNode.StartAsync(
-            new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files });
         await using var consumer = await KafkaClient.ConnectAsync(node);
         await using var producer = await KafkaClient.ConnectAsync(node);
         await producer.CreateTopicAsync("t");
@@ -93,8 +92,7 @@ public sealed class PartitionFailureTests
     public async Task Failed_flush_rejects_readers_too()
     {
         var files = new FailingFiles();
-        await using var node = await BrokerNode.StartAsync(
-            new BrokerNodeOptions { Files = files, Set = ["broker.log.flush-policy=before-ack"] });
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t", partitions: 2);
         await client.ProduceAsync("t", 1, "one");

@@ -51,7 +51,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
         });
         var read = BrokerSettings.Read(config);
         var system = time?.CreateSystem($"node{id}", config) ?? ActorSystem.Create($"node{id}", config);
-        var files = new FailingFiles { Boot = boot is null ? null : $"boot {boot}" };
+        var files = new FailingFiles(isDurable: false) { Boot = boot is null ? null : $"boot {boot}" };
         var clock = time?.Clock ?? TimeProvider.System;
         var storage = new NodeStorage(files, folder, clock) { Bucket = new(read.ObjectStore, files, folder, clock, bucket) };
         NodeStorage.Register(system, storage);

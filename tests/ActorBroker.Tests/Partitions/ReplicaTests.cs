@@ -212,7 +212,7 @@ public class ReplicaTests
     [Fact]
     public async Task Records_lost_by_one_replica_in_a_power_failure_survive_on_the_others()
     {
-        await using var trio = await ReplicaTrio.StartAsync();
+        await using var trio = await ReplicaTrio.StartAsync(("flush.policy", "os"));
         await trio.StoreAsync(1, "a", "b", "c");
         await trio.KillAsync(1);
         await trio.CutPowerAsync(3, losesAll: true);
@@ -229,7 +229,7 @@ public class ReplicaTests
     [Fact]
     public async Task After_a_power_cut_of_all_the_most_complete_log_leads()
     {
-        await using var trio = await ReplicaTrio.StartAsync();
+        await using var trio = await ReplicaTrio.StartAsync(("flush.policy", "os"));
         await trio.StoreAsync(1, "a", "b", "c");
         await trio.AreSameAsync(1, 2, 3);
         await trio.CutPowerAsync(1, losesAll: true);

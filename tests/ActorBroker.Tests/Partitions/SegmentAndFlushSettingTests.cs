@@ -54,7 +54,7 @@ public sealed class SegmentAndFlushSettingTests
         var files = new FailingFiles();
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = folder.Path, Files = files });
         await using var client = await KafkaClient.ConnectAsync(node);
-        await client.CreateTopicAsync("counted", 1, ("flush.messages", "4"));
+        await client.CreateTopicAsync("counted", 1, ("flush.policy", "os"), ("flush.messages", "4"));
         await client.ProduceAsync("counted", 0, "1");
         files.Unflushable = "counted-0";
         await client.ProduceAsync("counted", 0, "2");

@@ -69,7 +69,7 @@ public sealed class ShardFailureTests
     [Fact]
     public async Task Every_append_in_flight_gets_a_response_and_the_acknowledged_ones_are_kept()
     {
-        await using var sole = await SolePartition.StartAsync(NoTicks, "broker.log.flush-policy=before-ack");
+        await using var sole = await SolePartition.StartAsync(NoTicks);
         await sole.StoreAsync("first");
         var (route, shard) = (sole.Leader, await sole.Node.ShardAsync(SolePartition.Name));
 

@@ -9,7 +9,6 @@ namespace ActorBroker.Tests.Partitions;
 /// <summary>A replica recovers from an I/O error without a restart of its node.</summary>
 public sealed class TransientDiskErrorTests
 {
-    private static readonly (string, string) FlushesBeforeAck = ("flush.messages", "1");
     private static readonly Fetch FromStart = new(default, Offset.Zero, 1 << 20, 0, LeaderEpoch.None);
 
     public static TheoryData<string, int> Failures => new()
@@ -23,7 +22,7 @@ public sealed class TransientDiskErrorTests
     public async Task A_replica_stays_offline_while_the_error_lasts_and_then_recovers(string operation, int replicas)
     {
         int[] nodes = [.. Enumerable.Range(1, replicas)];
-        await using var trio = await ReplicaTrio.StartAsync(nodes, ["broker.partition.prepared-max=0"], [FlushesBeforeAck]);
+        await using var trio = await ReplicaTrio.StartAsync(nodes, ["broker.partition.prepared-max=0"], []);
         if (operation is not ("open" or "journal"))
         {
             await trio.StoreAsync(1, "a");
@@ -65,7 +64,7 @@ public sealed class TransientDiskErrorTests
     [Trait(Tier.Name, Tier.Integration)]
     public async Task After_a_failed_flush_a_replica_recovers_as_after_a_power_failure()
     {
-        await using var trio = await ReplicaTrio.StartAsync(("flush.ms", "100"));
+        await using var trio = await ReplicaTrio.StartAsync(("flush.policy", "interval"), ("flush.ms", "100"));
         await trio.StoreAsync(1, "a");
         (trio[2].Files.Unflushable, trio[2].Files.Unopenable) = ("t-0", "flush.failed");
         await trio.StoreAsync(1, "b");

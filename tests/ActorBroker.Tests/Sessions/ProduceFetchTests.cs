@@ -217,7 +217,7 @@ public sealed class ProduceFetchTests
     [Fact]
     public async Task Flush_before_ack_acknowledges_many_waiting_producers()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.log.flush-policy=before-ack"] });
+        await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("safe");
 

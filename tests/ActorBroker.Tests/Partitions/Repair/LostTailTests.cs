@@ -13,6 +13,8 @@ public class LostTailTests
 
     private static readonly string[] Values = [.. Enumerable.Range(0, 10).Select(number => $"value {number}.")];
 
+    private static readonly (string, string) Unflushed = ("flush.policy", "os");
+
     /// <summary>Each changes a segment of ten equal batches. The number is the first offset that it loses.</summary>
     private static readonly Dictionary<string, (int From, Func<byte[], byte[]?> Change)> Faults = new()
     {
@@ -71,7 +73,7 @@ public class LostTailTests
     [Fact]
     public async Task Writes_that_a_single_replica_lost_in_a_power_failure_are_open_damage_until_the_loss_is_accepted()
     {
-        await using var trio = await StartAsync([1]);
+        await using var trio = await StartAsync([1], Unflushed);
         await trio.CutPowerAsync(1, losesAll: true);
 
         await trio.RestartAsync(1);
@@ -84,7 +86,7 @@ public class LostTailTests
     [Fact]
     public async Task Without_boot_ids_a_crash_raises_the_alarm_of_a_power_failure_and_a_clean_stop_does_not()
     {
-        await using var trio = await StartAsync([1]);
+        await using var trio = await StartAsync([1], Unflushed);
         trio.HasBootIds = false;
         await RestartAsync(trio, 1, isClean: true);
         await trio.LeaderAsync(above: 1, 1);
@@ -99,9 +101,24 @@ public class LostTailTests
     }
 
     [Fact]
-    public async Task A_power_failure_that_takes_nothing_from_a_single_replica_is_no_damage()
+    public async Task Without_boot_ids_a_crash_raises_no_alarm_by_default()
     {
         await using var trio = await StartAsync([1]);
+        trio.HasBootIds = false;
+
+        await RestartAsync(trio, 1, isClean: false);
+        await trio.LeaderAsync(above: 1, 1);
+        await trio.StoreAsync(1, "next");
+
+        Assert.Empty(trio[1].Storage.Disposal.SetAside.Entries);
+    }
+
+    [Theory]
+    [InlineData("os")]
+    [InlineData("before-ack")]
+    public async Task A_power_failure_that_takes_nothing_from_a_single_replica_is_no_damage(string flushPolicy)
+    {
+        await using var trio = await StartAsync([1], ("flush.policy", flushPolicy));
         await trio.CutPowerAsync(1, losesAll: false);
 
         await trio.RestartAsync(1);
@@ -280,9 +297,9 @@ public class LostTailTests
         Assert.Empty((await RepairAsync(trio, node, LossPolicy.Keep)).Outcomes);
     }
 
-    private static async Task<ReplicaTrio> StartAsync(int[] replicas)
+    private static async Task<ReplicaTrio> StartAsync(int[] replicas, params (string, string)[] configs)
     {
-        var trio = await ReplicaTrio.StartAsync(replicas, ("retention.ms", "-1"));
+        var trio = await ReplicaTrio.StartAsync(replicas, [("retention.ms", "-1"), .. configs]);
         foreach (var value in Values)
         {
             await trio.StoreAsync(1, value);
