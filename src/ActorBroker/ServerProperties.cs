@@ -47,7 +47,6 @@ internal static class ServerProperties
         ("log.retention.bytes", "broker.log.retention-bytes"),
         ("log.segment.bytes", "broker.log.segment-bytes"),
         ("log.roll.hours, log.roll.ms", "broker.log.segment-age"),
-        ("log.flush.interval.ms", "broker.log.flush-policy, broker.log.flush-interval"),
         ("producer.id.expiration.ms", "broker.log.producer-expiry"),
         ("log.retention.check.interval.ms", "broker.storage.retention-check-interval"),
         ("log.cleaner.io.max.bytes.per.second", "broker.storage.compaction-rate"),

@@ -4,6 +4,7 @@ using ActorBroker.Cluster.Trash;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Topics;
 using ActorBroker.Versions;
 
 namespace ActorBroker.Cluster;
@@ -120,7 +121,7 @@ internal sealed record ClusterImage(
     public ImmutableDictionary<string, string> ConfigsOf(TopicImage topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
-        return topic.IsInternal || SharedDefaults.IsEmpty ? topic.Configs : SharedDefaults.SetItems(topic.Configs);
+        return topic.IsInternal || SharedDefaults.IsEmpty ? topic.Configs : TopicSettings.Overlay(SharedDefaults, topic.Configs);
     }
 
     /// <summary>Null if the topic or the partition does not exist.</summary>

@@ -94,20 +94,28 @@ internal sealed record TopicSetting(
             (s, v) => s with { RetentionBytes = v < 0 ? null : v }, s => s.RetentionBytes ?? -1);
     }
 
+    /// <summary>Kafka's flush settings only add flushes, as they do there. They show what was named and not what the policy implies, so
+    /// that a tool which copies them changes no policy.</summary>
     private static IEnumerable<TopicSetting> Flushing()
     {
         yield return Milliseconds("flush.ms", 0,
-            "Data is flushed this long after it was appended; turns flush.policy=os into interval. 0: as flush.policy=before-ack.",
-            (s, v) => v == 0 ? s with { FlushPolicy = FlushPolicy.BeforeAck } : s with
+            "Also flushes this long after an append, whatever its acks. Turns a default of os into interval, or with 0 into before-ack.",
+            (s, v) => v switch
             {
-                FlushInterval = TimeSpan.FromMilliseconds(v),
-                FlushPolicy = s.FlushPolicy == FlushPolicy.Os ? FlushPolicy.Interval : s.FlushPolicy,
+                0 => s with { FlushPolicy = FlushPolicy.BeforeAck },
+                MillisecondsMax => s,
+                _ => s with
+                {
+                    FlushInterval = TimeSpan.FromMilliseconds(v),
+                    HasFlushMs = true,
+                    FlushPolicy = s.FlushPolicy == FlushPolicy.Os ? FlushPolicy.Interval : s.FlushPolicy,
+                },
             },
-            s => s.FlushPolicy == FlushPolicy.Os ? long.MaxValue : (long)s.FlushInterval.TotalMilliseconds);
+            s => s.FlushesOnTimer ? (long)s.FlushInterval.TotalMilliseconds : long.MaxValue);
         yield return Number("flush.messages", TopicSettingType.Long, 1, long.MaxValue,
-            "A background flush starts after this many records. 1: as flush.policy=before-ack.",
+            "Also flushes after this many records, whatever their acks. 1 turns any default policy into before-ack.",
             (s, v) => v == 1 ? s with { FlushPolicy = FlushPolicy.BeforeAck } : s with { FlushMessages = v },
-            s => s.FlushPolicy == FlushPolicy.BeforeAck ? 1 : s.FlushMessages);
+            s => s.FlushMessages);
     }
 
     private static IEnumerable<TopicSetting> Define()
@@ -120,7 +128,8 @@ internal sealed record TopicSetting(
         yield return Number("min.insync.replicas", TopicSettingType.Int, 1, int.MaxValue, "Replicas required for an acks=all write.",
             (s, v) => s with { InSyncMin = (int)v }, s => s.InSyncMin);
         yield return Choice(
-            "flush.policy", "When appended data must be on the disk: os, interval or before-ack.", ["os", "interval", "before-ack"],
+            "flush.policy", "When records are flushed: before a write with acks=all is acknowledged, at an interval, or by the system.",
+            ["os", "interval", "before-ack"],
             (s, v) => Choices.TryParse<FlushPolicy>(v, out var policy) ? s with { FlushPolicy = policy } : null,
             s => Choices.Name(s.FlushPolicy));
         yield return Choice("message.timestamp.type", "Timestamp type: CreateTime or LogAppendTime.", ["CreateTime", "LogAppendTime"],

@@ -13,7 +13,7 @@ internal enum FlushPolicy
     /// <summary>At the latest an interval after it was appended.</summary>
     Interval,
 
-    /// <summary>Before the produce request is acknowledged. Waiting producers share one flush.</summary>
+    /// <summary>Before a write with acks=all is acknowledged. Waiting producers share one flush.</summary>
     BeforeAck,
 }
 
@@ -122,6 +122,20 @@ internal sealed record TopicSettings(
 
     /// <summary>A background flush starts after this many records.</summary>
     internal long FlushMessages { get; init; } = long.MaxValue;
+
+    /// <summary>flush.ms is named, so <see cref="FlushInterval"/> applies under every policy.</summary>
+    internal bool HasFlushMs { get; init; }
+
+    /// <summary>Whether a background flush starts <see cref="FlushInterval"/> after an append.</summary>
+    internal bool FlushesOnTimer => HasFlushMs || FlushPolicy == FlushPolicy.Interval;
+
+    /// <summary>Puts a topic's overrides on top of the cluster-wide defaults. Within one set, flush.policy wins, so a default policy must
+    /// give way here to a topic that asks for before-ack in Kafka's terms.</summary>
+    public static ImmutableDictionary<string, string> Overlay(
+        ImmutableDictionary<string, string> defaults, ImmutableDictionary<string, string> own) =>
+        (own.GetValueOrDefault("flush.messages") == "1" || own.GetValueOrDefault("flush.ms") == "0"
+            ? defaults.Remove("flush.policy")
+            : defaults).SetItems(own);
 
     /// <summary>Reads <c>broker.log</c>.</summary>
     public static TopicSettings ReadDefaults(SettingsReader at)

@@ -15,9 +15,9 @@ internal readonly record struct SettingSynonym(ConfigSource Source, string Name,
 internal sealed class SettingSources(
     NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
 {
-    private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
+    private readonly ImmutableDictionary<string, string> _all = TopicSettings.Overlay(shared, given);
     private readonly TopicSettings _effective =
-        node.TopicDefaults.With(node.Metadata.Current.Agreed.TopicOverrides.SetItems(shared).SetItems(given));
+        node.TopicDefaults.With(node.Metadata.Current.Agreed.TopicOverrides.SetItems(TopicSettings.Overlay(shared, given)));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
         // An internal topic's policy cannot be overridden.
