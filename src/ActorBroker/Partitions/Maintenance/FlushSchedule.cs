@@ -26,7 +26,7 @@ internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IAc
         {
             Flush();
         }
-        else if (topic.FlushPolicy == FlushPolicy.Interval && _tick is null)
+        else if (topic.FlushesOnTimer && _tick is null)
         {
             _tick = context.System.Scheduler.ScheduleTellOnceCancelable(
                 topic.FlushInterval, context.Self, new FlushTick(), ActorRefs.NoSender);
