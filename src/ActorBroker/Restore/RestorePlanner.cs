@@ -92,12 +92,13 @@ internal sealed class RestorePlanner(BucketContext node, ClusterObjects source, 
         : null);
 
     /// <summary>The cluster settings to restore. Where the old nodes' topic defaults differ from this node's, they become cluster-wide
-    /// defaults, because a shorter default retention would delete the history that was just restored.</summary>
+    /// defaults, because a shorter default retention would delete the history that was just restored. Flushing stays as these nodes
+    /// have it, because a snapshot does not tell an operator's <c>os</c> from the default of an earlier release.</summary>
     private StoredCluster SettingsOf(ClusterSnapshot snapshot)
     {
         var (defaults, own) =
             (new Dictionary<string, string>(snapshot.Settings.TopicDefaults ?? []), ClusterSnapshot.ValuesOf(node.Defaults));
-        var kept = snapshot.NodeDefaults
+        var kept = snapshot.NodeDefaults.Where(each => !each.Key.StartsWith("flush.", StringComparison.Ordinal))
             .Where(each => own.GetValueOrDefault(each.Key, each.Value) != each.Value && !defaults.ContainsKey(each.Key)).ToList();
         kept.ForEach(each => defaults.Add(each.Key, each.Value));
         Warn("settings of the old nodes that are now cluster-wide topic defaults", kept.Select(each => $"{each.Key}={each.Value}"));

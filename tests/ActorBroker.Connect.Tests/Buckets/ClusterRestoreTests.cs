@@ -20,6 +20,22 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     [Trait(Tier.Name, Tier.Integration)]
     public Task Three_nodes_are_restored() => RestoreAsync(_harness, nodes: 3);
 
+    /// <summary>A snapshot of 1.5.0 with default settings is the same as that of a node which names <c>os</c>.</summary>
+    [Fact]
+    public async Task Flush_policy_of_the_old_nodes_does_not_weaken_the_new_ones()
+    {
+        var lost = await _harness.StartAsync(config: "broker.log.flush-policy = os");
+        await _harness.RunAsync(lost, $"topics create orders {ObjectStoreHarness.Tiered}");
+        await _harness.SnapshotsHaveAsync(lost, "orders", "/heartbeat");
+        await _harness.StopAllAsync();
+        var node = await _harness.StartAsync();
+
+        await _harness.RunAsync(node, "cluster restore URL --force");
+
+        using var admin = new Client.BrokerAdmin(node.Bootstrap);
+        Assert.Equal("before-ack", (await admin.DescribeConfigsAsync("orders")).Single(each => each.Name == "flush.policy").Value);
+    }
+
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Running_owner_is_replaced_only_by_force_and_by_an_empty_cluster_and_is_then_fenced()
