@@ -232,6 +232,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Clock = local.Storage.Clock,
             Declared =
                 AgreedSettings.ValuesOf(_settings.TopicDefaults, _settings.Groups.OffsetsRetention, _settings.Cluster.TrashRetention),
+            AuditTopic = _settings.Security.AuditTopic,
             Release = environment.Release,
             PeerVersionMin = local.Storage.PeerVersionMin,
             Timing = _settings.Partition.Timing,

@@ -19,6 +19,16 @@ internal static class AuditTopic
             ? FormerDefault
             : InternalNames.Audit;
 
+    /// <summary>The change for an audit topic that a node created with the former default flush policy, or null. Had an operator chosen
+    /// <c>os</c> for the topic of a node that flushed, flush.messages would still be that node's 1.</summary>
+    /// <param name="configured">The name in the node's settings; null if the audit log is in files only.</param>
+    public static TopicConfigured? WithoutFormerFlushPolicy(ClusterImage image, string? configured) =>
+        image.Topic(configured is null or InternalNames.Audit ? NameIn(image) : configured) is { } topic
+        && NodeCreatedConfigs.All(topic.Configs.ContainsKey)
+        && topic.Configs["flush.policy"] == "os" && topic.Configs.GetValueOrDefault("flush.messages") == $"{long.MaxValue}"
+            ? new(topic.Name, topic.Configs.SetItem("flush.policy", "before-ack").ToDictionary())
+            : null;
+
     /// <summary>The warning to log when <c>__audit</c> is created although the operator may already have created an audit topic.</summary>
     public static string? WarningAtCreation(string topic, ClusterImage image) =>
         topic == InternalNames.Audit && image.Topic(FormerDefault) is not null

@@ -42,6 +42,9 @@ internal sealed record ControllerSettings(
     /// <summary>This node's values of the <see cref="AgreedSettings"/>.</summary>
     public Dictionary<string, string> Declared { get; init; } = [];
 
+    /// <summary>See <see cref="Security.SecuritySettings.AuditTopic"/>.</summary>
+    public string? AuditTopic { get; init; }
+
     public required TimeProvider Clock { get; init; }
 
     public RaftTiming Timing { get; init; } = RaftTiming.Default;

@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Tests.Security;
 
@@ -44,6 +45,29 @@ public sealed class AuditTopicTests
 
         await admin.CreateTopicAsync("__audit");
         await ExpectAuditLogAsync(admin, "__audit", "third-change");
+    }
+
+    [Theory]
+    [InlineData("auto", "__audit", "before-ack")]
+    [InlineData("trail", "trail", "before-ack")]
+    [InlineData("auto", "__audit", "os")]
+    public async Task Topic_with_the_former_default_flush_policy_gets_the_nodes_policy_at_finalization(
+        string name, string topic, string policy)
+    {
+        using var folder = new TemporaryFolder();
+        var options = new BrokerNodeOptions { DataFolder = folder.Path, Config = $"{AuditOn}\nbroker.security.audit-topic = {name}" };
+        await using (var old = await BrokerNode.StartAsync(
+            options with { Release = BrokerRelease.Previous, Set = ["broker.log.flush-policy=os"] }))
+        {
+            await using var client = await KafkaClient.ConnectAsync(old);
+            await ExpectAuditLogAsync(client, topic, "first-change");
+        }
+
+        await using var node = await BrokerNode.StartAsync(
+            options with { Set = ["broker.cluster.auto-finalize=on", $"broker.log.flush-policy={policy}"] });
+
+        await Eventually.TrueAsync(() => node.Metadata.Current.ClusterVersion == BrokerRelease.Current.Version);
+        Assert.Equal(policy, node.Metadata.Current.Topic(topic)!.Configs["flush.policy"]);
     }
 
     [Fact]

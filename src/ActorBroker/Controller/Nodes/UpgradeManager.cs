@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
+using ActorBroker.Topics;
 using ActorBroker.Versions;
 using Akka.Event;
 
@@ -84,7 +85,14 @@ internal sealed class UpgradeManager(IMetadataLeader leader)
     private int? VersionOf(NodeImage node) =>
         node.Id == leader.Settings.Node.Id ? leader.Settings.Release.Version : leader.Peers.RunningVersionOf(node);
 
-    private void Raise(int version, Action<bool>? done) => leader.Propose([new ClusterUpgraded(version)], isCommitted =>
+    /// <summary>The audit topic has every setting pinned, so it would not follow the new default flush policy by itself.</summary>
+    private IMetadataEvent[] EventsOf(int version) =>
+        leader.Settings.Defaults.With(Image.SharedDefaults).FlushPolicy == FlushPolicy.BeforeAck
+        && AuditTopic.WithoutFormerFlushPolicy(Image, leader.Settings.AuditTopic) is { } flushed
+            ? [flushed, new ClusterUpgraded(version)]
+            : [new ClusterUpgraded(version)];
+
+    private void Raise(int version, Action<bool>? done) => leader.Propose(EventsOf(version), isCommitted =>
     {
         if (isCommitted)
         {
