@@ -17,11 +17,11 @@ internal sealed class EventLog
 
     private readonly bool _erasesDeleted;
 
-    public EventLog(ExtendedActorSystem system, Config journal, bool isReadOnly = false)
+    public EventLog(ExtendedActorSystem system, Config journal)
     {
         var client = BrokerClient.Get(system);
-        Events = new TopicSource(client, journal, "events", isCompacted: false) { IsReadOnly = isReadOnly };
-        Deletions = new DeletionMarks(new TopicSource(client, journal, "deletions", isCompacted: true) { IsReadOnly = isReadOnly });
+        Events = new TopicSource(client, journal, "events", isCompacted: false);
+        Deletions = new DeletionMarks(new TopicSource(client, journal, "deletions", isCompacted: true));
         var log = Logging.GetLogger(system, typeof(EventLog));
         _erasesDeleted = journal.GetBoolean("erase-deleted");
         Skipped = new SkippedEvents(journal, Events.Name, log);

@@ -30,8 +30,7 @@ internal sealed class EventQueries
         _warnings = Logging.GetLogger(system, typeof(EventQueries));
         _clock = BrokerClient.Get(system).Admin.Options.Clock;
         _adapters = persistence.AdaptersFor(plugin);
-        _log = new EventLog(
-            system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")), isReadOnly: true);
+        _log = new EventLog(system, all.GetConfig(plugin).WithFallback(all.GetConfig("akka.persistence.journal-plugin-fallback")));
         _refreshInterval = config.GetTimeSpan("refresh-interval", allowInfinite: false);
         if (_refreshInterval <= TimeSpan.Zero)
         {

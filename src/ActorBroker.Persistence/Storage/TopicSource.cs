@@ -9,7 +9,6 @@ namespace ActorBroker.Persistence.Storage;
 internal sealed class TopicSource
 {
     private const string BatchLimit = "max.message.bytes";
-    private const string FlushPolicy = "flush.policy", BeforeAck = "before-ack";
 
     /// <summary>The batch limit of a new topic, which bounds an atomic write and a snapshot.</summary>
     private const string BatchBytes = "16777216";
@@ -17,7 +16,6 @@ internal sealed class TopicSource
     private readonly BrokerClient _client;
     private readonly NewTopic _definition;
     private readonly Dictionary<string, string> _required;
-    private readonly bool _needsFlush;
     private Task<IndexedTopic>? _opening;
 
     /// <param name="plugin">The plugin's settings.</param>
@@ -42,21 +40,13 @@ internal sealed class TopicSource
                     $"topic-settings has \"{setting}\", but Akka.Persistence needs {name}={_required[name]}. Remove the setting.");
         }
 
-        // An application acts on a persisted event, so it must survive a power failure. flush.policy would override flush.ms.
-        _needsFlush = !settings.Keys.Any(IsFlushSetting);
-        if (_needsFlush)
-        {
-            settings[FlushPolicy] = BeforeAck;
-        }
-
+        // An application acts on a persisted event, so it must survive a power failure even where the nodes' default policy is os.
+        settings.TryAdd("flush.policy", "before-ack");
         _definition = new NewTopic(
             $"{plugin.GetString("name")}.{suffix}", plugin.GetInt("partitions"), plugin.GetInt("replication-factor"), settings);
     }
 
     public string Name => _definition.Name;
-
-    /// <summary>A reader leaves the settings of an existing topic alone.</summary>
-    public bool IsReadOnly { get; init; }
 
     /// <summary>Callers share one attempt. After it fails, the next call tries again.</summary>
     public Task<IndexedTopic> OpenAsync()
@@ -85,22 +75,6 @@ internal sealed class TopicSource
         return await OpenAsync().ConfigureAwait(false);
     }
 
-    private static bool IsFlushSetting(string name) => name.StartsWith("flush.", StringComparison.Ordinal);
-
-    private async Task SetFlushPolicyAsync()
-    {
-        try
-        {
-            await _client.Admin.AlterConfigsAsync(Name, new Dictionary<string, string> { [FlushPolicy] = BeforeAck }).ConfigureAwait(false);
-        }
-        catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
-        {
-            throw new ConfigurationException(
-                $"Topic {Name} would lose acknowledged writes in a power failure, and this client may not change that. Run: actorbroker "
-                + $"topics alter {Name} --config {FlushPolicy}={BeforeAck}", refused);
-        }
-    }
-
     private async Task<IndexedTopic> EnsureAsync()
     {
         var topic = await _client.Admin.EnsureTopicAsync(_definition).ConfigureAwait(false);
@@ -113,13 +87,6 @@ internal sealed class TopicSource
             throw new ConfigurationException(
                 $"Topic {Name} has {string.Join(" and ", found)}, so it cannot keep the state of persistent actors. Use another name, or "
                 + $"run: actorbroker topics alter {Name} {string.Join(' ', wrong.Select(each => $"--config {each.Key}={each.Value}"))}");
-        }
-
-        // An older release or an operator has created the topic without a flush policy.
-        if (_needsFlush && !IsReadOnly && actual.GetValueOrDefault(FlushPolicy) != BeforeAck
-            && !entries.Any(entry => entry.Source == ConfigSource.Topic && IsFlushSetting(entry.Name)))
-        {
-            await SetFlushPolicyAsync().ConfigureAwait(false);
         }
 
         return new IndexedTopic(
