@@ -60,8 +60,6 @@ internal static class TopicChecks
             }
         }
 
-        if (OfFlushing(state, topic => Setting(topic, "flush.policy")) is { } unflushed) yield return unflushed;
-
         if (state.PartitionsShortOfNodes.Count() is > 0 and var lacking)
         {
             yield return TopicDefinitions.TooFewNodes.FindingOf(
@@ -71,24 +69,6 @@ internal static class TopicChecks
 
         string? Setting(TopicDescription topic, string name) =>
             configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
-    }
-
-    /// <summary>A node that only its own machine can reach counts as one for development.</summary>
-    private static Finding? OfFlushing(ClusterState state, Func<TopicDescription, string?> flushPolicyOf)
-    {
-        var inService = state.Cluster.Nodes.Where(node => !TransportSecurity.IsLoopback(node.Host)).Select(node => node.Id).ToHashSet();
-        string[] topics =
-        [
-            .. state.SingleReplicas.Where(each => inService.Contains(each.Partition.Replicas[0]) && !each.Topic.IsInternal)
-                .Select(each => each.Topic).DistinctBy(topic => topic.Name).Where(topic => flushPolicyOf(topic) == "os")
-                .Select(topic => topic.Name),
-        ];
-        if (topics is not [var first, ..]) return null;
-
-        var others = topics.Length > 1 ? $", like {MessageFormat.Count(topics.Length - 1, "other topic")}," : "";
-        return TopicDefinitions.UnflushedTopic.FindingOf(
-            first, $"{first}{others} has one replica and is not flushed: a power failure takes acknowledged records",
-            "topics", "alter", first, "--config", "flush.policy=before-ack");
     }
 
     private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) =>

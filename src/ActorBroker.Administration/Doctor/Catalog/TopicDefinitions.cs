@@ -72,17 +72,6 @@ internal static class TopicDefinitions
         "Partitions have fewer replicas than their replication factor, because no further node can take one.",
         "Start another node, or end a drain. The replicas are then added automatically, which `actorbroker cluster describe` shows.");
 
-    public static readonly CheckDefinition UnflushedTopic = new(
-        "unflushed-topic", Advice, "replication.md#durability",
-        """
-        A topic has one replica, which is not flushed, so a power failure takes its last acknowledged records. Nodes with a loopback
-        address count as development nodes, and are not checked.
-        """,
-        """
-        Use three replicas, or flush before each acknowledgement, which makes writes slower. For that, set
-        `broker.log.flush-policy=before-ack` for all topics, or run `actorbroker topics alter TOPIC --config flush.policy=before-ack`.
-        """);
-
     public static readonly CheckDefinition LeaderNotPreferred = new(
         "leader-not-preferred", Advice, "replication.md#which-replica-leads",
         "Partitions are not led by their preferred replicas, so the load is uneven. No record is at risk.",
@@ -133,7 +122,7 @@ internal static class TopicDefinitions
 
     public static readonly CheckDefinition[] All =
     [
-        Offline, RecordsLost, UnderReplicated, TooFewInSync, MinInSyncUnreachable, MinInSyncAll, FewReplicas, TooFewNodes, UnflushedTopic,
+        Offline, RecordsLost, UnderReplicated, TooFewInSync, MinInSyncUnreachable, MinInSyncAll, FewReplicas, TooFewNodes,
         LeaderNotPreferred, MisplacedKeys, UncheckedRecords, SchemaViolations, ValidationUnavailable,
     ];
 }
