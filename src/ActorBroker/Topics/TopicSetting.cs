@@ -99,10 +99,10 @@ internal sealed record TopicSetting(
     private static IEnumerable<TopicSetting> Flushing()
     {
         yield return Milliseconds("flush.ms", 0,
-            "Also flushes this long after an append, whatever its acks. Turns a default of os into interval, or with 0 into before-ack.",
+            "Also flushes this long after an append, whatever its acks. Turns a default of os into interval. 0: as flush.messages=1.",
             (s, v) => v switch
             {
-                0 => s with { FlushPolicy = FlushPolicy.BeforeAck },
+                0 => EveryWrite(s),
                 MillisecondsMax => s,
                 _ => s with
                 {
@@ -113,9 +113,11 @@ internal sealed record TopicSetting(
             },
             s => s.FlushesOnTimer ? (long)s.FlushInterval.TotalMilliseconds : long.MaxValue);
         yield return Number("flush.messages", TopicSettingType.Long, 1, long.MaxValue,
-            "Also flushes after this many records, whatever their acks. 1 turns any default policy into before-ack.",
-            (s, v) => v == 1 ? s with { FlushPolicy = FlushPolicy.BeforeAck } : s with { FlushMessages = v },
-            s => s.FlushMessages);
+            "Also flushes after this many records, whatever their acks. 1 means before-ack, for acks=1 too.",
+            (s, v) => v == 1 ? EveryWrite(s) : s with { FlushMessages = v },
+            s => s.FlushesEveryWrite ? 1 : s.FlushMessages);
+
+        static TopicSettings EveryWrite(TopicSettings s) => s with { FlushPolicy = FlushPolicy.BeforeAck, FlushesEveryWrite = true };
     }
 
     private static IEnumerable<TopicSetting> Define()

@@ -123,6 +123,10 @@ internal sealed record TopicSettings(
     /// <summary>A background flush starts after this many records.</summary>
     internal long FlushMessages { get; init; } = long.MaxValue;
 
+    /// <summary>Under <see cref="FlushPolicy.BeforeAck"/>, acks=1 waits for the leader's flush too, as with flush.messages=1 in
+    /// Kafka.</summary>
+    internal bool FlushesEveryWrite { get; init; }
+
     /// <summary>flush.ms is named, so <see cref="FlushInterval"/> applies under every policy.</summary>
     internal bool HasFlushMs { get; init; }
 

@@ -1,3 +1,5 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Tests.Support;
 
@@ -44,6 +46,29 @@ public sealed class SegmentAndFlushSettingTests
 
         int CountRecords() => new DirectoryInfo(Path.Combine(folder.Path, "partitions", "latest-0")).EnumerateFiles("*.log")
             .Count(segment => !segment.Exists || segment.Length > 300);
+    }
+
+    /// <summary>Flushes fail, so the response shows whether it has waited for one, and the partition's failure that one has run.</summary>
+    [Theory]
+    [InlineData("flush.messages", "1", ErrorCode.KafkaStorageError)]
+    [InlineData("flush.ms", "0", ErrorCode.KafkaStorageError)]
+    [InlineData("flush.messages", "2", ErrorCode.None)]
+    [InlineData("flush.ms", "1000", ErrorCode.None)]
+    public async Task Kafkas_flush_settings_also_flush_records_with_acks_1(string name, string value, ErrorCode expected)
+    {
+        var files = new FailingFiles(isDurable: false);
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Files = files });
+        await using var client = await KafkaClient.ConnectAsync(node);
+        await client.CreateTopicAsync("t", 1, (name, value));
+        await client.ProduceAsync("t", 0, "1");
+        files.Unflushable = "t-0";
+        var request = KafkaRequests.Produce("t", 0, KafkaRequests.Batch("2"));
+        request.Acks = 1;
+
+        var response = await client.AskAsync<ProduceResponse>(request, 9);
+
+        Assert.Equal(expected, (ErrorCode)response.Responses[0].PartitionResponses[0].ErrorCode);
+        await Eventually.TrueAsync(() => node.Services.Partitions.FindLeader(new("t", 0))?.OfflineReason is not null);
     }
 
     /// <summary>The test makes flushes fail, and detects the flush by the partition going offline.</summary>

@@ -148,7 +148,7 @@ internal sealed class LeaderState : IActiveState
         }
 
         // Without peers, records with acks=1 are committed when they are written, and so cost no flush.
-        Raft.ProposeStaged(isAwaited: _actor.HasPeers || _stagedUnawaited < _stagedBatches.Count);
+        Raft.ProposeStaged(isAwaited: _actor.HasPeers || Topic.FlushesEveryWrite || _stagedUnawaited < _stagedBatches.Count);
         var written = 0L;
         foreach (var batch in _stagedBatches)
         {
@@ -403,7 +403,7 @@ internal sealed class LeaderState : IActiveState
     private void Advance()
     {
         _traced?.Advance(new Offset(Raft.DurableEnd), Log.Offsets.HighWatermark, Voters);
-        _written.Release(Log.Offsets.End, Tier.Start, _self);
+        _written.Release(Topic.FlushesEveryWrite ? new Offset(Raft.DurableEnd) : Log.Offsets.End, Tier.Start, _self);
         _committed.Release(Offset.Min(Log.Offsets.HighWatermark, new Offset(Raft.EndReplicatedTo(InSyncMin))), Tier.Start, _self);
         if (IsUnderMinInSync && !TopicNames.IsInternal(PartitionContext.Name.Topic))
         {
