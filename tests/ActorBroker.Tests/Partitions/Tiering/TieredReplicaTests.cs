@@ -64,7 +64,7 @@ public sealed class TieredReplicaTests
         await trio.OffloadAsync("b");
         await trio.KillAsync(1);
         await File.WriteAllBytesAsync(path, stale);
-        DropRootFromJournal(trio);
+        DropRootFromJournal(trio, path);
 
         await trio.RestartAsync(1);
 
@@ -189,7 +189,7 @@ public sealed class TieredReplicaTests
         var path = trio.RootPath(1);
         await trio.KillAsync(1);
         await File.WriteAllBytesAsync(path, (await File.ReadAllBytesAsync(path))[..10]);
-        DropRootFromJournal(trio);
+        DropRootFromJournal(trio, path);
 
         await trio.RestartAsync(1);
 
@@ -197,9 +197,9 @@ public sealed class TieredReplicaTests
     }
 
     /// <summary>A migrated replica has no second copy of its root until it has run once.</summary>
-    private static void DropRootFromJournal(ReplicaTrio trio)
+    private static void DropRootFromJournal(ReplicaTrio trio, string rootPath)
     {
-        var storage = new NodeStorage(new DiskFiles(), Path.GetFullPath("../../..", trio.RootPath(1)), TimeProvider.System);
+        var storage = new NodeStorage(new DiskFiles(), Path.GetFullPath("../../..", rootPath), TimeProvider.System);
         using var states = HardStates.Open(storage);
         var last = states.Find(NodeStorage.PersistenceIdOf(ReplicaTrio.Name, trio.Topic.Id))[^1];
         var term = (TermStarted)StateSerializer.Read(last.Manifest, last.Payload) with { Facts = null };
