@@ -72,6 +72,20 @@ public sealed class FailedFsyncTests : IDisposable
     }
 
     [SkippableFact]
+    public async Task Record_is_not_acknowledged_when_neither_the_shared_log_nor_its_segment_is_flushed()
+    {
+        var client = await StartAsync("--set", "broker.storage.shared-log-size=64k");
+        await client.CreateTopicAsync("t");
+        var enrollment = Path.Combine(Data, "partitions", "t-0", "shared-log.checkpoint");
+        await Eventually.TrueAsync(async () => await ProduceAsync(client, "t") == ErrorCode.None && File.Exists(enrollment));
+
+        _calls.FailFsync("*.log");
+
+        Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
+        await _node.AwaitLineAsync("shared.log: cannot flush");
+    }
+
+    [SkippableFact]
     public async Task Replica_does_not_lead_in_a_term_that_was_not_flushed()
     {
         var client = await StartAsync(ActivatesOnFirstUse);
