@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Objects;
 using ActorBroker.Registry.Schemas;
@@ -32,7 +33,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
 
         await _harness.RunAsync(node, "cluster restore URL --force");
 
-        using var admin = new Client.BrokerAdmin(node.Bootstrap);
+        using var admin = new BrokerAdmin(node.Bootstrap);
         Assert.Equal("before-ack", (await admin.DescribeConfigsAsync("orders")).Single(each => each.Name == "flush.policy").Value);
     }
 
@@ -98,10 +99,10 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Versions_of_keys_continue_after_a_restore_also_without_their_records()
     {
-        var (gone, kept, value) = ("gone"u8.ToArray(), "kept"u8.ToArray(), new Client.KeyValue("v"u8.ToArray()));
+        var (gone, kept, value) = ("gone"u8.ToArray(), "kept"u8.ToArray(), new KeyValue("v"u8.ToArray()));
         var lost = await _harness.StartAsync();
         await _harness.RunAsync(lost, $"topics create accounts --partitions 1 --config key.index=true {ObjectStoreHarness.Tiered}");
-        using (var admin = new Client.BrokerAdmin(lost.Bootstrap))
+        using (var admin = new BrokerAdmin(lost.Bootstrap))
         {
             await admin.Keys("accounts").AppendAsync(gone, 0, [value, value]);
             await admin.Keys("accounts").AppendAsync(kept, 0, [value]);
@@ -116,9 +117,9 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
 
         await _harness.RunAsync(node, "cluster restore URL --force");
 
-        using var restored = new Client.BrokerAdmin(node.Bootstrap);
+        using var restored = new BrokerAdmin(node.Bootstrap);
         var keys = restored.Keys("accounts");
-        var conflict = await Assert.ThrowsAsync<Client.VersionConflictException>(() => keys.AppendAsync(gone, 0, [value]));
+        var conflict = await Assert.ThrowsAsync<VersionConflictException>(() => keys.AppendAsync(gone, 0, [value]));
         Assert.Equal(2, conflict.CurrentVersion);
         Assert.Equal(2, (await keys.GetAsync(kept))!.Version);
         Assert.Equal(3, (await keys.AppendAsync(kept, 2, [value])).Version);
