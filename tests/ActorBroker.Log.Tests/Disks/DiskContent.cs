@@ -48,8 +48,16 @@ internal sealed class DiskContent
         _unflushed.Add(new Change(length, null));
     }
 
-    /// <summary>What is unflushed stays readable, but no flush stores it unless it is written again.</summary>
-    public void DropUnflushed() => _dropped.AddRange(_unflushed.Where(change => change.Bytes is not null));
+    /// <summary>What is unflushed stays readable, but no flush stores it unless it is written again. The disk keeps what it had there:
+    /// the old bytes of a file that is only overwritten, and otherwise zeros.</summary>
+    public void DropUnflushed()
+    {
+        var isInPlace = _unflushed.TrueForAll(change => change.Position + change.Bytes?.Length <= _durable.Count);
+        _dropped.AddRange(_unflushed.Where(change => change.Bytes is not null).Select(lost => lost with
+        {
+            Bytes = isInPlace ? [.. _durable.GetRange(lost.Position, lost.Bytes!.Length)] : new byte[lost.Bytes!.Length],
+        }));
+    }
 
     public void Flush()
     {
@@ -70,7 +78,7 @@ internal sealed class DiskContent
         {
             foreach (var lost in _dropped.Where(lost => lost.Position < Length).ToArray())
             {
-                Write(new byte[Math.Min(lost.Bytes!.Length, Length - lost.Position)], lost.Position);
+                Write(lost.Bytes.AsSpan(0, Math.Min(lost.Bytes!.Length, Length - lost.Position)), lost.Position);
             }
         }
 
