@@ -17,7 +17,7 @@ public sealed class GeneratedTests(ITestOutputHelper output)
         CheckAsync("--scenario settings", "--scenario undo --runs 6", "--script Scripts/regressions.txt",
             "--script Scripts/expected-failures.txt", "--scenario erase --runs 4", $"{Recipes} --part 1/2"),
         CheckAsync("--scenario files --part 1/23", "--scenario swarm --runs 20", "--scenario upgrade --part 1/3",
-            "--scenario applications --runs 40", $"{Recipes} --part 2/2"));
+            "--scenario applications --runs 40", "--scenario power --runs 8", $"{Recipes} --part 2/2"));
 
     [Fact]
     public Task No_change_of_a_file_has_a_new_failure() =>
@@ -31,6 +31,9 @@ public sealed class GeneratedTests(ITestOutputHelper output)
 
     [Fact]
     public Task More_keys_are_erased() => CheckAsync("--scenario erase --seed 5 --runs 60");
+
+    [Fact]
+    public Task Power_failures_reach_all_work_on_the_disks_and_lose_nothing() => CheckAsync("--scenario power --seed 9 --runs 200");
 
     [Fact]
     public Task More_applications_survive_their_days() => CheckAsync("--scenario applications --seed 41 --runs 200");

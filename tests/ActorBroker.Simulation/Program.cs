@@ -123,7 +123,7 @@ internal static class Program
             "files" => runner.RunGenerated(FileGenerator.Generate),
             "upgrade" => runner.RunGenerated(UpgradeGenerator.Generate),
             "erase" => runner.RunGenerated(seed => [ErasureGenerator.Generate(seed)]),
-            "power" => runner.RunGenerated(seed => [PowerGenerator.Generate(seed)]),
+            "power" => runner.RunGenerated(seed => [PowerGenerator.Generate(seed)], statesOf: PowerGenerator.StatesOf),
             "undo" => runner.RunGenerated(seed => [UndoGenerator.Generate(seed)]),
             "applications" => runner.RunGenerated(seed => [ApplicationGenerator.Generate(seed)]),
             "defaults" => runner.RunGenerated(seed => [ApplicationGenerator.WithDefaults(seed)]),

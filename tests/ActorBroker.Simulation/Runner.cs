@@ -30,21 +30,22 @@ internal sealed class Runner(Options options)
         }
 
         // Some states need three nodes.
-        var missed = coverage.Runs >= RunsToRequireFullCoverage && options.Nodes >= 3 ? coverage.Missed.ToArray() : [];
-        if (coverage.Runs >= RunsToReportCoverage) Console.WriteLine(coverage);
-        if (missed.Length > 0) Console.WriteLine($"never reached in {coverage.Runs} runs: {string.Join(", ", missed)}");
-        return failures + missed.Length;
+        var isComplete = coverage.Runs >= RunsToRequireFullCoverage && options.Nodes >= 3;
+        return failures + Require(coverage, Enum.GetValues<RareState>().Where(state => isComplete && state < RareState.CutInReplay));
     }
 
-    public int RunGenerated(Func<int, IEnumerable<Script>> generate, PairCoverage? pairs = null)
+    /// <param name="statesOf">The states that a number of runs must reach.</param>
+    public int RunGenerated(
+        Func<int, IEnumerable<Script>> generate, PairCoverage? pairs = null, Func<int, IEnumerable<RareState>>? statesOf = null)
     {
         var expected = options.ExpectsFailures ? StoredScript.Read(StoredScript.ExpectedFailures) : [];
-        var (runs, failed, unexpected) = (0, 0, 0);
+        var (runs, failed, unexpected, coverage) = (0, 0, 0, new Coverage());
         foreach (var generated in options.Limit(options.SeedsFrom(1).SelectMany(generate)))
         {
             var (script, run) = (generated, Show(generated));
             (runs, failed) = (runs + 1, failed + Math.Sign(run.Violations.Count));
             pairs?.Add(run.Taken);
+            coverage.AddRun(run.Coverage);
 
             // A known fault must not hide a new one, so the script has to pass without the steps that trigger it.
             while (expected.Find(each => TriggersOf(each, script with { Steps = run.Taken }, run).Length > 0) is { } known)
@@ -59,7 +60,7 @@ internal sealed class Runner(Options options)
 
         if (pairs is not null && runs >= RunsToReportCoverage) Console.WriteLine(pairs);
         Console.WriteLine($"{runs} scripts: {runs - failed} passed, {failed - unexpected} failed as expected, {unexpected} failed");
-        return unexpected;
+        return unexpected + (statesOf is null ? 0 : Require(coverage, statesOf(runs)));
     }
 
     /// <summary>A script with a <c>fails</c> line must still fail in that way, so that the list of expected failures stays true.</summary>
@@ -88,6 +89,14 @@ internal sealed class Runner(Options options)
 
         Console.WriteLine($"{runs} scripts: {runs - failures} as expected, {failures} failed");
         return failures;
+    }
+
+    private static int Require(Coverage coverage, IEnumerable<RareState> states)
+    {
+        RareState[] missed = [.. coverage.Missed.Intersect(states)];
+        if (coverage.Runs >= RunsToReportCoverage) Console.WriteLine(coverage);
+        if (missed.Length > 0) Console.WriteLine($"never reached in {coverage.Runs} runs: {string.Join(", ", missed)}");
+        return missed.Length;
     }
 
     private static Step[] TriggersOf(StoredScript known, Script script, ScriptRun run) => known.TriggersIn(script, run.Violations);

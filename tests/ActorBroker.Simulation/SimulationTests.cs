@@ -7,6 +7,9 @@ namespace ActorBroker.Simulation;
 /// <summary>Fixed seeds of all workloads under random faults.</summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
+    /// <summary>Afterwards, the topic's replicas use the shared log.</summary>
+    private const string Enrolled = "; topic a; write a; write a; write a; write a; wait 1";
+
     /// <summary>Each injected bug, with the first seed that reveals it. After a code change, a later seed may be needed.</summary>
     private static readonly (InjectedBug Bug, int Nodes, int FirstSeed)[] InjectedBugs =
     [
@@ -27,6 +30,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
         [InjectedBug.UnfinishedErasures] = "; topic a key.index=true; write a shape=many; erase a; check; erase a key=k2",
         [InjectedBug.ForgottenAlarms] = "broker.log.flush-policy=os; topic a; write a; cut-power *",
         [InjectedBug.MisplacedAlarms] = "broker.log.flush-policy=os; topic a; write a; cut-power *",
+        [InjectedBug.UnflushedSharedLog] = $"{Enrolled}; write a; cut-power *",
+        [InjectedBug.UnflushedReclaiming] = $"{Enrolled}; write a; wait 65; cut-power *",
+        [InjectedBug.UnflushedReplay] = $"{Enrolled}; write a; cut-power *; start *; cut-power *",
+        [InjectedBug.UnwipedSharedLog] = $"{Enrolled}; write a shape=many; erase a by=key",
     };
 
     [Fact]
@@ -88,6 +95,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.UnfinishedErasures), "unfinished-erasures")]
     [InlineData(nameof(InjectedBug.ForgottenAlarms), "forgotten-alarms")]
     [InlineData(nameof(InjectedBug.MisplacedAlarms), "misplaced-alarms")]
+    [InlineData(nameof(InjectedBug.UnflushedSharedLog), "unflushed-shared-log")]
+    [InlineData(nameof(InjectedBug.UnflushedReclaiming), "unflushed-reclaiming")]
+    [InlineData(nameof(InjectedBug.UnflushedReplay), "unflushed-replay")]
+    [InlineData(nameof(InjectedBug.UnwipedSharedLog), "unwiped-shared-log")]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_script_passes_without_its_injected_bug_and_fails_with_it(string bug, string option)
     {

@@ -101,6 +101,7 @@ internal sealed class SwarmGenerator
         linked = linked.Replace("delete.retention.ms=1000", "delete.retention.ms=3600000", StringComparison.Ordinal);
         var isLinked = _random.OneIn(10);
         if (isLinked) _steps.Add($"topic linked cluster=other {linked}; link linked");
+        _steps.Add("write *; write *");    // the replicas use the shared log from their third flush on
         Write();
         _steps.Add($"wait {_random.OneOf(2, 8)}; snapshot *");
         Write();
@@ -119,7 +120,15 @@ internal sealed class SwarmGenerator
             if (episodes > 1 && _random.OneIn(2)) _steps.Add("check");
         }
 
+        if (_random.OneIn(3)) AddPowerFailure();
         return _steps;
+    }
+
+    private void AddPowerFailure()
+    {
+        var again = _random.OneOf("", $"again={_random.Next(40)}");
+        _steps.Add($"fail-power * {_random.Next(60)} {_random.OneOf(PowerGenerator.Losses)} {again}");
+        Work();
     }
 
     private void AddRandomFaults() => _steps.Add($"random-faults 15 {(_random.OneIn(2) ? "data=damage" : "")}; check; snapshot *");

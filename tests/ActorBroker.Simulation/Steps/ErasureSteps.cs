@@ -31,7 +31,7 @@ internal sealed class ErasureSteps(ScriptContext run)
             || run.SkipIf(step.Text("by") is null && !topic.MayHave("key.index", "true"), step, "it needs a key index")
                 ? Task.CompletedTask
                 : EraseAsync(topic, step, isAwaited: step.Text("wait") is null));
-        verbs.AddForTopics("await-erasure TOPIC", (topic, _) => CheckAsync(topic));
+        verbs.AddForTopics("await-erasure TOPIC", (topic, _) => CheckAcceptedAsync(topic));
         verbs.AddForTopics("expect-erased TOPIC", (topic, step) =>
         {
             var ended = _ended.FindAll(each => each.Topic == topic);
@@ -54,6 +54,11 @@ internal sealed class ErasureSteps(ScriptContext run)
             }
         }
 
+        await CheckAcceptedAsync(topic);
+    }
+
+    private async Task CheckAcceptedAsync(TopicModel topic)
+    {
         var trashedBefore = TrashedTopics;
         foreach (var erased in _erased.FindAll(each => each.Topic == topic))
         {
@@ -186,9 +191,10 @@ internal sealed class ErasureSteps(ScriptContext run)
     {
         foreach (var (path, bytes) in node.Disk.Contents())
         {
-            yield return ($"{node.Id}:{path}", bytes);
+            yield return ($"{node.Id}:{path}", SharedLogBytes.PayloadOf(path, bytes));
             var flushed = node.Disk.Peek(path, isDurable: true);
-            if (!bytes.AsSpan().StartsWith(flushed)) yield return ($"{node.Id}:{path}, as last flushed,", flushed);
+            if (bytes.AsSpan().StartsWith(flushed)) continue;
+            yield return ($"{node.Id}:{path}, as last flushed,", SharedLogBytes.PayloadOf(path, flushed));
         }
     }
 

@@ -133,10 +133,16 @@ internal sealed class FaultSteps(ScriptContext run, ServedBatchChecker served)
             (node.Disk.Size, node.Disk.BytesMax) = (64 << 20, node.Disk.BytesUsed + (step.Number("leave", 0) << 20));
             return () => node.Disk.BytesMax = long.MaxValue;
         });
-        AddLasting(verbs, "fail-disk NODES", (node, _) =>
+        AddLasting(verbs, "fail-disk NODES [only=shared-log]", (node, step) =>
         {
             run.Budget.LoseUnflushed(node);
             node.IoErrorsOneIn = 1;
+            if (step.Text("only") is not null)
+            {
+                node.Disk.Fails = (call, path) =>
+                    node.Machine is not null && call == DiskOperation.Flush && path == SharedLogBytes.FilePath;
+            }
+
             return () => node.IoErrorsOneIn = 0;
         });
         AddLasting(verbs, "exhaust-descriptors NODES", (node, _) =>

@@ -145,18 +145,33 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private void PutBack(Node node, List<string> names) =>
         Write(node, names.Select(name => KeyValuePair.Create(name, _snapshots[node][name])));
 
-    /// <summary>Flips a bit in one batch of the segments. By default, it is in the last byte of the last batch.</summary>
-    private void Flip(Node node, Step step)
+    /// <summary>The batches of a segment, the first sectors of the shared log's needed writes, or else the whole file.</summary>
+    private static List<(string File, int Start, int Length)> PartsOf(string file, byte[] bytes)
     {
-        List<(string File, int Start, int Length)> all = [];
-        foreach (var file in Select(node, step[1]).Where(file => file.EndsWith(".log", StringComparison.Ordinal)))
+        List<(string File, int Start, int Length)> parts = [];
+        if (file == SharedLogBytes.FilePath)
         {
-            for (var batches = new BatchSequence(node.Disk.Peek(file), int.MaxValue); batches.MoveNext();)
+            parts.AddRange(SharedLogBytes.NeededGroupsIn(bytes).Select(at => (file, at, SharedLogSector.PayloadBytes)));
+        }
+        else if (IsSegment(file))
+        {
+            for (var batches = new BatchSequence(bytes, int.MaxValue); batches.MoveNext();)
             {
-                all.Add((file, batches.BytesRead - batches.Current.SizeInBytes, batches.Current.SizeInBytes));
+                parts.Add((file, batches.BytesRead - batches.Current.SizeInBytes, batches.Current.SizeInBytes));
             }
         }
 
+        return parts.Count > 0 || IsSegment(file) || bytes.Length == 0 ? parts : [(file, 0, bytes.Length)];
+    }
+
+    private static bool IsSegment(string file) => file != SharedLogBytes.FilePath && file.EndsWith(".log", StringComparison.Ordinal);
+
+    /// <summary>Flips a bit in one batch of the segments, or in the one other file that the path names. By default, it is in the last
+    /// byte of the last batch.</summary>
+    private void Flip(Node node, Step step)
+    {
+        var files = Select(node, step[1]);
+        var all = files.Where(file => files.Count == 1 || IsSegment(file)).SelectMany(file => PartsOf(file, node.Disk.Peek(file))).ToList();
         if (run.SkipIf(all.Count <= step.Number("batch", 0), step, $"node {node.Id} has {all.Count} batches there")) return;
         var hit = all[^(step.Number("batch", 0) + 1)];
         var at = hit.Start + Math.Min(hit.Length - 1, step.Number("byte", int.MaxValue));

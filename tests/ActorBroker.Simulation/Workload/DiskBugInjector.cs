@@ -1,7 +1,9 @@
 using ActorBroker.Log;
 using ActorBroker.Replication;
+using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
+using ActorBroker.Storage.Sharing;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
@@ -10,13 +12,14 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, InjectedBug bug)
 {
     private readonly NodeStorage _storage = new(disk, dataFolder, TimeProvider.System);
+    private byte[]? _beforeWipe;
 
-    public void Begin() => disk.IgnoresFlushesIn = bug switch
+    /// <summary>Call it once, before the disk is used.</summary>
+    public DiskBugInjector Begin()
     {
-        InjectedBug.UnflushedRecords => _storage.PartitionsFolder,
-        InjectedBug.UnflushedVotes => HardStates.PathIn(_storage),
-        _ => null,
-    };
+        if (bug != InjectedBug.None) disk.Calling += OnCall;
+        return this;
+    }
 
     /// <summary>Discards data after the node's process has ended.</summary>
     public void Forget()
@@ -36,6 +39,25 @@ internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, Inject
             {
                 Cut(Path.Combine(path, file), LastBatchIn(disk.ReadAll(Path.Combine(path, file))));
             }
+        }
+    }
+
+    private void OnCall(DiskOperation call, string path)
+    {
+        disk.IgnoresFlushesIn = bug switch
+        {
+            InjectedBug.UnflushedRecords => _storage.PartitionsFolder,
+            InjectedBug.UnflushedVotes => HardStates.PathIn(_storage),
+            InjectedBug.UnflushedSharedLog when Machine.CurrentMessage is FlushesWait => SharedLogBytes.FilePath,
+            InjectedBug.UnflushedReclaiming when Machine.CurrentMessage is SharedLogJob => _storage.PartitionsFolder,
+            InjectedBug.UnflushedReplay when Machine.CurrentMessage is null => _storage.PartitionsFolder,
+            _ => null,
+        };
+        if (bug == InjectedBug.UnwipedSharedLog && Machine.CurrentMessage is SharedLogJob.Reclaiming && path == SharedLogBytes.FilePath)
+        {
+            // Each flush finds the ring as it was before the preceding write.
+            if (call == DiskOperation.Write) _beforeWipe ??= disk.Peek(path)[SharedLogFile.HeaderBytes..];
+            if (call == DiskOperation.Flush) disk.Corrupt(path, SharedLogFile.HeaderBytes, Interlocked.Exchange(ref _beforeWipe, null));
         }
     }
 

@@ -34,12 +34,13 @@ internal sealed class DiskDamage(VirtualWorld world, IReadOnlyList<Node> nodes, 
         HitBatches(node, FolderOf(name), batch => Array.TrueForAll(others, held => held.Contains(batch.Hash)), flipsOnly: false);
     }
 
-    /// <summary>Damages an index, a producer snapshot or a checkpoint.</summary>
+    /// <summary>Damages an index, a producer snapshot or a checkpoint. The one that names a replica's entries in the shared log is not
+    /// derived: after a power failure, they may be the only good copy.</summary>
     public void HitDerivedFile(Node node)
     {
         if (PickReplica(node) is var (name, partition))
         {
-            var names = node.Disk.ListFiles(FolderOf(name)).Where(file => !IsSegment(file)).ToArray();
+            var names = node.Disk.ListFiles(FolderOf(name)).Where(file => !IsSegment(file) && file != SharedTailFile.FileName).ToArray();
             HitFile(node, names.Length == 0 ? "" : Path.Combine(FolderOf(name), Any(names)));
         }
     }

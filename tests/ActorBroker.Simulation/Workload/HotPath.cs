@@ -11,9 +11,13 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>Pins what a replicated produce and a fetch cost on three nodes together. A feature that adds a few percent is invisible in a
 /// benchmark, but changes these counts.</summary>
 /// <remarks>Timers and split packets add to some requests, so the most frequent cost of many counts.</remarks>
-internal sealed class HotPath(int seed, Trace trace) : ClusterScenario(seed, nodeCount: 3, trace)
+internal sealed class HotPath(int seed, Trace trace)
+    : ClusterScenario(seed, nodeCount: 3, trace, "broker.storage.shared-log-size = 1m")
 {
     private const int Requests = 300, PartitionsPerNode = 6;
+
+    /// <summary>Each simulated disk copies the page that its shared log writes.</summary>
+    private const int SharedPages = 3 * SharedLogSector.PerPage * SharedLogSector.Bytes;
     private const string Broker = "/user/broker";
 
     /// <summary>Long enough for the slower follower to flush and respond.</summary>
@@ -36,8 +40,8 @@ internal sealed class HotPath(int seed, Trace trace) : ClusterScenario(seed, nod
         await ExpectAsync("produce", produce, bytesMax: 8300, _ => ProduceAsync("os", plain[0], records: 1));
         await ExpectAsync("produce of 100 records", produce, bytesMax: 8300, _ => ProduceAsync("os", plain[1], records: 100));
         await ExpectAsync(
-            "durable produce", produce with { Flushes = 3, Notes = 6, Messages = 13 }, bytesMax: 11_700,
-            _ => ProduceAsync("before-ack", durable[0], records: 1));
+            "durable produce", produce with { Writes = 6, Reads = 3, Flushes = 3, Notes = 6, Messages = 13 },
+            bytesMax: 10_300 + SharedPages, _ => ProduceAsync("before-ack", durable[0], records: 1));
 
         var fetch = new Cost(Reads: 1, Sends: 1, Receives: 1, Messages: 3);
         await ExpectAsync("fetch", fetch, bytesMax: 3700, batch => FetchAsync(plain[0], batch, idle: []));

@@ -57,4 +57,16 @@ internal enum InjectedBug
 
     /// <summary>A node comes back with alarms that name later offsets than the lost ones.</summary>
     MisplacedAlarms,
+
+    /// <summary>The flush of the shared log does nothing.</summary>
+    UnflushedSharedLog,
+
+    /// <summary>The shared log gives up its entries without flushing their segments.</summary>
+    UnflushedReclaiming,
+
+    /// <summary>A start empties the shared log without flushing the segments that it has replayed.</summary>
+    UnflushedReplay,
+
+    /// <summary>The shared log keeps the records that it reports as overwritten.</summary>
+    UnwipedSharedLog,
 }

@@ -136,7 +136,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             return;
         }
 
-        var defaults = Release == BrokerRelease.Current ? "" : EarlierDefaults;
+        var defaults = Release == BrokerRelease.Current ? SharedLogBytes.SettingOf(world.Seed) : EarlierDefaults;
         var hocon = string.Join('\n', defaults, settings, Bucket is null || !TiersAllTopics ? "" : VirtualBucket.Settings);
         string[] overrides = [.. Overrides.Select(each => $"{each.Key}={each.Value}")];
         var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, Set = overrides, NodeId = Id.Value });
@@ -148,8 +148,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         (Machine, machine.ClockStep) = (machine, ClockStep);
         network.ProcessStarted(Host, machine);
         Disk.Clock = machine.Clock;
-        _diskBugs ??= new DiskBugInjector(Disk, DataFolder, bug);
-        _diskBugs.Begin();
+        _diskBugs ??= new DiskBugInjector(Disk, DataFolder, bug).Begin();
         NodeStorage storage;
         try
         {
@@ -161,12 +160,13 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             };
             Disk.CreateFolder(DataFolder);
             Disk.FlushFolder("/");
-            storage.Prepare();
+            Prepare(storage, machine);
             Migration.DataMigration.Run(storage);
             storage.Bucket.Cache.Clear();
         }
         catch (Exception failure) when (failure is LogIOException or NodeStartException)
         {
+            world.AddTrace("fault", $"{Host} cannot start", failure.Message);
             _ = EndAsync(machine);
             return;
         }
@@ -187,6 +187,15 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         _broker = machine.System.ActorOf(
             Props.Create(() => new BrokerActor(read, storage, listeners, image, views, nodeEnvironment)), "broker");
         _ = WatchAsync(machine);
+    }
+
+    private void Prepare(NodeStorage storage, Machine machine)
+    {
+        var hasWrapped = SharedLogBytes.HasWrapped(Disk.Peek(SharedLogBytes.FilePath));
+        storage.Prepare();
+        if (storage.Replay is not { Bytes: > 0 }) return;
+        world.Coverage.Reach(machine.IsUp ? RareState.Replay : RareState.CutInReplay);
+        if (hasWrapped) world.Coverage.Reach(RareState.ReplayAfterWrap);
     }
 
     private bool MayFail(DiskOperation operation)

@@ -1,4 +1,7 @@
+using ActorBroker.Log;
 using ActorBroker.Simulation.World;
+using ActorBroker.Storage.Disposal;
+using ActorBroker.Storage.Sharing;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
@@ -8,6 +11,14 @@ namespace ActorBroker.Simulation.Workload;
 /// node's start.</remarks>
 internal sealed class PowerFailure
 {
+    /// <summary>The work that no message of its own tells, by a name on the stack.</summary>
+    private static readonly (string Name, RareState State)[] Callers =
+    [
+        (nameof(SharedLogEnrollment), RareState.CutInEnrollment), ($"{nameof(LogWriter)}.{nameof(LogWriter.Roll)}", RareState.CutInRoll),
+        (nameof(PartitionLog.TruncateTo), RareState.CutInTruncation), (nameof(LogCleaning), RareState.CutInCompaction),
+        (nameof(LogCloser), RareState.CutInClose), (nameof(RecordDisposal.RemoveFolder), RareState.CutInRemoval),
+    ];
+
     private readonly TaskCompletionSource _struck = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly VirtualWorld _world;
     private readonly IReadOnlyList<Node> _victims;
@@ -44,12 +55,28 @@ internal sealed class PowerFailure
         }
     }
 
+    private static IEnumerable<RareState> CurrentWork()
+    {
+        var stack = Environment.StackTrace;
+        var states = Callers.Where(each => stack.Contains(each.Name, StringComparison.Ordinal)).Select(each => each.State);
+        return Machine.CurrentMessage switch
+        {
+            FlushesWait => [RareState.CutInSharedFlush],
+            SharedLogJob.Reclaiming { WipeFrom: null } => [RareState.CutInReclaiming],
+            SharedLogJob.Reclaiming => [RareState.CutInWiping],
+            SharedLogJob.Creation => [RareState.CutInCreation],
+            SharedLogJob.Retirement => [RareState.CutInRetirement],
+            _ => states,
+        };
+    }
+
     private void OnCall(DiskOperation call, string path)
     {
         // Steps change the files of stopped nodes.
         var isChange = call is not (DiskOperation.Open or DiskOperation.Read) && _victims.Any(node => node.Machine is not null);
         if (!isChange || !Counts(path) || _changesLeft-- != 0) return;
         _world.AddTrace("fault", "the power fails", $"before {call} {path}");
+        foreach (var work in CurrentWork()) _world.Coverage.Reach(work);
 
         // The caller is in the middle of its turn, which must have no further effect.
         foreach (var node in _victims)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 
@@ -26,6 +27,9 @@ internal sealed class Machine : Setup
     private Machine(VirtualWorld world, string name) => (World, Name, Clock) = (world, name, new VirtualClock(this));
 
     public static Machine Starting => _starting ?? throw new InvalidOperationException("No machine is being started.");
+
+    /// <summary>What the running actor is handling; null outside an actor's turn.</summary>
+    public static object? CurrentMessage => InternalCurrentActorCellKeeper.Current?.CurrentMessage;
 
     public VirtualWorld World { get; }
 

@@ -31,4 +31,28 @@ internal enum RareState
     OperatorStep,
     AddressSwap,
     LongFault,
+    /// <summary>A start writes records from the shared log into their segments.</summary>
+    Replay,
+    /// <summary>They lie in sectors that an earlier lap of the ring has used.</summary>
+    ReplayAfterWrap,
+
+    // The power fails in the middle of this work. Only the generator `power` aims at all of them.
+    CutInReplay,
+    CutInSharedFlush,
+    CutInReclaiming,
+    CutInWiping,
+    /// <summary>The shared log is being created.</summary>
+    CutInCreation,
+    /// <summary>The shared log is being emptied, at a stop or after an error.</summary>
+    CutInRetirement,
+    /// <summary>A replica begins or ceases to use the shared log.</summary>
+    CutInEnrollment,
+    CutInRoll,
+    CutInTruncation,
+    /// <summary>A compaction or an erasure rewrites segments.</summary>
+    CutInCompaction,
+    /// <summary>A replica is passivated, or its node stops.</summary>
+    CutInClose,
+    /// <summary>A replica's directory is deleted, or moved to the trash.</summary>
+    CutInRemoval,
 }
