@@ -46,7 +46,8 @@ internal sealed class LogOpener
         EnsureFolder();
         if (options?.SharedLog is { } shared)
         {
-            SharedLogReplay.BeforeOpening(shared, folder, options.HasKeptPower && !FailedFlush.IsMarked(files, folder));
+            var hasKeptWrites = options.HasKeptPower && !FailedFlush.IsMarked(files, folder);
+            SharedLogReplay.BeforeOpening(shared, folder, hasKeptWrites, mayBeClean: !options.DistrustsCleanClose);
         }
 
         new CleaningFiles(files, folder).Recover();

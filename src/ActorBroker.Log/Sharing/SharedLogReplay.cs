@@ -17,7 +17,8 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
     /// <summary>Ends the enrollment of a log that is being opened. It has one only if a flush or the node's own replay has failed, or if
     /// that could not tell whether the log is whole.</summary>
     /// <param name="hasKeptWrites">The segments have everything that was written to them, so they do not depend on the copy.</param>
-    public static void BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites)
+    /// <param name="mayBeClean">A clean-close marker can be trusted.</param>
+    public static void BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites, bool mayBeClean)
     {
         if (SharedTailFile.Read(shared.Files, folder) is { IsUnconfirmed: false })
         {
@@ -25,7 +26,8 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
         }
 
         if (SharedTailFile.Read(shared.Files, folder) is null) return;
-        if (!hasKeptWrites && !LostTail.HasCutDamage(shared.Files, folder))
+        var isWhole = hasKeptWrites || (mayBeClean && EndsAtCleanClose(shared.Files, folder));
+        if (!isWhole && !LostTail.HasCutDamage(shared.Files, folder))
         {
             LostTail.Mark(shared.Files, folder, hasCutDamage: true, lostEnd: null);
         }
@@ -45,6 +47,16 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
         var isFromOtherTime = SharedLog.ProcessOf(enrolled.Token) != scan.Process;    // one of the two is a copy
         if (hasGap || isFromOtherTime || IsDamaged) SharedTailFile.Unconfirmed.Write(files, folder);
         else SharedTailFile.Delete(files, folder);
+    }
+
+    /// <summary>A log leaves the shared log before it closes, and grows before it enrolls again. So a token beside a marker that matches
+    /// is a leftover, as from a second <c>rsync</c> without <c>--delete</c>.</summary>
+    private static bool EndsAtCleanClose(ILogFiles files, string folder)
+    {
+        var checkpoints = new LogCheckpoints(files, folder);
+        var marker = checkpoints.ReadCleanClose();
+        var (active, bytes) = checkpoints.SmallClose is { } small ? (Offset.Zero, small.LogBytes) : (marker?.ActiveBase, marker?.LogBytes);
+        return FolderInventory.Read(files, folder).Segments is [.., var last] && last.BaseOffset == active && last.SizeInBytes == bytes;
     }
 
     /// <returns>False if an entry begins behind the segment's end, as in an older copy of the segment.</returns>

@@ -18,6 +18,9 @@ internal sealed class ReplicaCheck(ScriptContext run)
 {
     private Node[] Nodes => run.Cluster.Nodes;
 
+    /// <summary>Otherwise no power failure is a reason for an alarm.</summary>
+    private bool MayLackRecords => run.Budget.HasDamage || !Nodes.All(node => node.HasAlwaysFlushed);
+
     /// <param name="isIdle">Whether all clients have stopped writing.</param>
     public async Task RunAsync(TimeSpan deadline, bool isIdle)
     {
@@ -103,6 +106,9 @@ internal sealed class ReplicaCheck(ScriptContext run)
             .. left,
             .. Nodes.SelectMany(node => node.Alarms.Where(alarm => !IsDue(node, alarm))
                 .Select(alarm => Unrepaired(alarm.Topic, $"node {node.Id} has raised an alarm: {alarm.Reason}", CheckOf(alarm)))),
+            .. Nodes.Where(_ => !MayLackRecords).SelectMany(
+                node => node.Machine?.System.GetExtension<NodeStorage>()?.Damage.Open ?? [],
+                (node, open) => Unrepaired(open.Partition.Topic, $"node {node.Id} reports damage without a cause: {open}", "damage")),
             .. damage.Select(text => Unrepaired("", text, "damage")),
             .. objects.Select(text => Unrepaired("", text, "object-store", "upload-lag", "object-lost", AlarmKinds.Rollback)),
         ];
@@ -116,8 +122,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
         return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm)
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
             || (Says(RecordDisposal.UntrackedTail) && run.Budget.ChangedNotes.Contains(node))
-            || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic)
-                && (run.Budget.HasDamage || !Nodes.All(each => each.HasAlwaysFlushed)));
+            || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic) && MayLackRecords);
 
         bool Says(string cause) => alarm.Reason.EndsWith(cause, StringComparison.Ordinal);
     }
