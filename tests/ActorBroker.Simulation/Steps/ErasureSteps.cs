@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorBroker.Backup.Trash;
 using ActorBroker.Client;
+using ActorBroker.Log;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Model;
 using ActorBroker.Simulation.Scripts;
@@ -9,7 +11,7 @@ using ActorBroker.Simulation.Workload;
 namespace ActorBroker.Simulation.Steps;
 
 /// <summary>Erases keys or records, and searches all disks and the bucket for their values. The model checks the others.</summary>
-internal sealed class ErasureSteps(ScriptContext run)
+internal sealed partial class ErasureSteps(ScriptContext run)
 {
     /// <summary>After a failover, the bucket is swept again half a minute later.</summary>
     private static readonly TimeSpan Deadline = 2 * ClusterCheck.RecoveryMax;
@@ -178,6 +180,19 @@ internal sealed class ErasureSteps(ScriptContext run)
         {
             await Admin.AlterConfigsAsync(topic.Name, new Dictionary<string, string> { ["remote.log.copy.disable"] = "false" });
         }
+        else if (CutFile().Match(pending) is { Success: true } cut)
+        {
+            if (run.Cluster.Running.FirstOrDefault(each => $"{each.Id}" == cut.Groups[1].Value) is not { } node) return;
+            try
+            {
+                node.Disk.DeleteFile(cut.Groups[2].Value);
+                node.Disk.FlushFolder(Node.PartitionsFolder);
+            }
+            catch (LogIOException)
+            {
+                // The power has failed just now. The next round repeats the deletion.
+            }
+        }
         else if (pending.Contains("purge", StringComparison.Ordinal))
         {
             var items = (await Admin.ListTrashAsync(topic.Name, default)).Items;
@@ -221,6 +236,10 @@ internal sealed class ErasureSteps(ScriptContext run)
 
         static bool MayHaveBatches(string path) => Has(path, ".log") || Has(path, "/segments/") || Has(path, ".chunk") || Has(path, ".tmp");
     }
+
+    /// <summary>A node without a trash keeps what followed a lost sector beside the log.</summary>
+    [GeneratedRegex(@"on node (\d+): recovery has cut off (\S+), which")]
+    private static partial Regex CutFile();
 
     /// <param name="Records">Those that were certainly written before the erasure.</param>
     private sealed record Erased(TopicModel Topic, Guid? TopicId, KeyErasure Erasure, List<SentRecord> Records, bool IsAwaited);

@@ -80,10 +80,11 @@ internal sealed class LostRecords(int seed, int nodeCount, Trace trace)
         await ExpectRecordsAsync("both followers", name, Records);
     }
 
-    /// <summary>Neither of two replicas is a majority without the other.</summary>
+    /// <summary>Neither of two replicas is a majority without the other. They do not flush, or the shared log would repair some
+    /// batches.</summary>
     private async Task LoseOfTwoAsync(int lost)
     {
-        var (name, nodes) = await CreateAsync(replicas: 2, staysActive: true, mayMove: false);
+        var (name, nodes) = await CreateAsync(replicas: 2, staysActive: true, mayMove: false, isFlushed: false);
         World.Random.Shuffle(nodes);
         Array.ForEach(nodes[..lost], node => node.Kill());    // a clean shutdown would store the epochs once more
         await RestartAsync(nodes[..lost], node => DamageAllBatches(node, name));
