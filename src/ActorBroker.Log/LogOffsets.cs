@@ -8,7 +8,7 @@ internal sealed class LogOffsets
 {
     internal LogOffsets(Offset start, Offset flushed, Offset end)
     {
-        (Start, HighWatermark, Flushed, Durable, End) = (start, start, flushed, flushed, end);
+        (Start, HighWatermark, Flushed, Durable, Written, End) = (start, start, flushed, flushed, end, end);
         Verify();
     }
 
@@ -24,6 +24,9 @@ internal sealed class LogOffsets
 
     /// <summary>Records below this offset are flushed, or have a durable copy in the <see cref="SharedLog"/>.</summary>
     public Offset Durable { get; private set; }
+
+    /// <summary>Records below this offset survive the process: they are durable, or in the segments' files.</summary>
+    public Offset Written { get; private set; }
 
     /// <summary>The log end offset: the offset of the next record.</summary>
     public Offset End { get; private set; }
@@ -41,10 +44,10 @@ internal sealed class LogOffsets
     /// </summary>
     public void ForgetCommitted() => HighWatermark = Start;
 
-    internal void AppendedTo(Offset end)
+    internal void AppendedTo(Offset end, bool isBuffered = false)
     {
         Check.That(End < end);
-        End = end;
+        (End, Written) = (end, isBuffered ? Written : end);
         Verify();
     }
 
@@ -56,7 +59,7 @@ internal sealed class LogOffsets
 
     internal void DurableTo(Offset upTo)
     {
-        Durable = Offset.Max(Durable, upTo);
+        (Durable, Written) = (Offset.Max(Durable, upTo), Offset.Max(Written, upTo));
         Verify();
     }
 
@@ -64,7 +67,7 @@ internal sealed class LogOffsets
     {
         Check.That(HighWatermark <= end);
         Check.That(end <= End);
-        End = end;
+        (End, Written) = (end, end);
         Flushed = Offset.Min(Flushed, end);
         Durable = Offset.Min(Durable, end);
         Verify();
@@ -81,7 +84,7 @@ internal sealed class LogOffsets
     internal void ResetAt(Offset at)
     {
         Check.That(Start <= at);
-        (Start, HighWatermark, Flushed, Durable, End) = (at, at, at, at, at);
+        (Start, HighWatermark, Flushed, Durable, Written, End) = (at, at, at, at, at, at);
         Verify();
     }
 
@@ -91,6 +94,7 @@ internal sealed class LogOffsets
         Check.That(Start <= HighWatermark);
         Check.That(HighWatermark <= End);
         Check.That(Flushed <= Durable);
-        Check.That(Durable <= End);
+        Check.That(Durable <= Written);
+        Check.That(Written <= End);
     }
 }

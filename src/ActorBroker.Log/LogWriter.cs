@@ -19,6 +19,9 @@ internal sealed class LogWriter(
     private LeaderEpoch _stagedEpoch = opened.Epochs.Last;
     private bool _hasLostTailMarker = opened.Report.MayLackTail;
 
+    /// <summary>A staged batch is a control batch or begins an epoch. Other files refer to those, so they are written at once.</summary>
+    private bool _mustWriteThrough;
+
     public Offset StagedEnd { get; private set; } = opened.Offsets.End;
 
     public bool HasStaged => _staged.Count > 0;
@@ -57,7 +60,7 @@ internal sealed class LogWriter(
 
     public BatchLease? CopyStaged(int bytesMax) => StagedBatch.Copy(_staged, bytesMax);
 
-    public void WriteStaged(LogSettings settings)
+    public void WriteStaged(LogSettings settings, bool mayBuffer)
     {
         guard.EnsureUsable();
         if (_staged.Count == 0) return;
@@ -69,10 +72,12 @@ internal sealed class LogWriter(
             // The note comes before the first batch. Records without a note would have an unknown committed offset.
             if (_offsets.End == Offset.Zero) _writtenEnd?.Write(_offsets, LeaderEpoch.None);
             var activeBefore = _segments.Active.BaseOffset;
-            _segments.Append(_staged, settings);
+            mayBuffer = mayBuffer && !_mustWriteThrough && guard.Enrollment?.Covers(_segments.Active) == true;
+            _segments.Append(_staged, settings, mayBuffer);
             Check.That(_segments.Active.End == StagedEnd);
-            _offsets.AppendedTo(StagedEnd);
-            _writtenEnd?.Write(_offsets, _stagedEpoch);
+            var isBuffered = mayBuffer && _segments.Active.BaseOffset == activeBefore;
+            _offsets.AppendedTo(StagedEnd, isBuffered);
+            if (!isBuffered) _writtenEnd?.Write(_offsets, _stagedEpoch);
             if (_segments.Active.BaseOffset != activeBefore) OnRolled(settings);
         }
         catch (Exception failure)
@@ -82,6 +87,19 @@ internal sealed class LogWriter(
         finally
         {
             _staged.Clear();
+            _mustWriteThrough = false;
+        }
+    }
+
+    public void WriteBuffered()
+    {
+        try
+        {
+            _segments.Active.WriteBuffered();
+        }
+        catch (LogIOException failure)
+        {
+            throw guard.WriteFailed(failure, isDataIntact: true);
         }
     }
 
@@ -162,6 +180,7 @@ internal sealed class LogWriter(
             beforeControlBatch(view);
         }
 
+        _mustWriteThrough |= view.IsControl || view.Epoch != _stagedEpoch;
         _producers.Apply(view, time, settings);
         _epochs.Assign(view.Epoch, view.BaseOffset);
         var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);

@@ -186,7 +186,14 @@ internal sealed class PartitionLog : IDisposable
 
     /// <summary>Writes everything staged: one write per segment it goes to. Readable afterwards, durable after a flush.</summary>
     /// <exception cref="LogIOException">A disk operation failed. The tail is unknown: dispose and reopen.</exception>
-    public void WriteStaged() => _writer.WriteStaged(Settings);
+    public void WriteStaged() => _writer.WriteStaged(Settings, mayBuffer: false);
+
+    /// <summary>Like <see cref="WriteStaged"/>, for batches that count only once they are durable. If the shared log is about to get them,
+    /// they stay in memory until there are enough for a write, and the end of the process takes those that are not durable.</summary>
+    public void BufferStaged() => _writer.WriteStaged(Settings, mayBuffer: DelayedRecords is null);
+
+    /// <summary>Writes what <see cref="BufferStaged"/> has kept in memory.</summary>
+    public void WriteBuffered() => _writer.WriteBuffered();
 
     /// <summary>A copy of the staged batches, which saves reading them back after <see cref="WriteStaged"/>.</summary>
     /// <returns>Null if there are none, or more than <paramref name="bytesMax"/> bytes.</returns>

@@ -70,7 +70,7 @@ internal sealed class WrittenEnd(ILogFiles files, string folder, string? outside
     {
         if (_file is null) return;
         _committed = Offset.Min(_committed, offsets.End);
-        Store(_file, offsets.End, _epoch, offsets.Durable, _committed == Offset.None ? _committed : Committed(offsets));
+        Store(_file, offsets.Written, _epoch, offsets.Durable, _committed == Offset.None ? _committed : Committed(offsets));
     }
 
     /// <summary>Call it before the log is shortened, because a claim that reappeared after a power failure would report a loss. A note

@@ -109,7 +109,7 @@ internal sealed class Segment : IDisposable
         {
             if (_log is null)
             {
-                _log = new SharedFile(_files.Open(Path));
+                _log = new SharedFile(new BufferedFile(_files.Open(Path)));
                 if (_isNew && _log.File.Length > 0) _log.File.SetLength(0);
                 _isNew = false;
             }
@@ -159,21 +159,15 @@ internal sealed class Segment : IDisposable
     /// <param name="batches">In offset order, the first at <see cref="End"/>.</param>
     /// <param name="buffers">Their bytes; a list because the disk takes them all at once.</param>
     /// <param name="nowMs">The clock's time.</param>
+    /// <param name="mayBuffer">See <see cref="BufferedFile"/>.</param>
     /// <exception cref="LogIOException">The write failed. The content after the old end of the file is unknown.</exception>
-    public void Append(ReadOnlySpan<StagedBatch> batches, List<ReadOnlyMemory<byte>> buffers, long nowMs)
+    public void Append(ReadOnlySpan<StagedBatch> batches, List<ReadOnlyMemory<byte>> buffers, long nowMs, bool mayBuffer = false)
     {
         Check.That(batches.Length > 0 && batches.Length == buffers.Count);
         Check.That(batches[0].BaseOffset == End);
         Check.That(!IsSealed);
         LoadMaxTimestamp();
-        if (buffers.Count == 1)
-        {
-            Log.Write(buffers[0].Span, SizeInBytes);
-        }
-        else
-        {
-            Log.Write(buffers, SizeInBytes);
-        }
+        if (!mayBuffer || !((BufferedFile)Log).TryBuffer(buffers, SizeInBytes)) Write(buffers);
 
         _lastWriteMs = nowMs;
         foreach (ref readonly var batch in batches)
@@ -301,9 +295,12 @@ internal sealed class Segment : IDisposable
     /// <summary>No more batches: adds the final time entry and puts both indexes into their files.</summary>
     public void Seal()
     {
+        WriteBuffered();
         FinishIndexes();
         IsSealed = true;
     }
+
+    public void WriteBuffered() => (_log?.File as BufferedFile)?.WriteBuffered();
 
     /// <summary>Adds the final time entry, so that the index holds the largest timestamp, and writes the buffered entries.</summary>
     public void FinishIndexes()
@@ -381,6 +378,12 @@ internal sealed class Segment : IDisposable
         _timeIndex?.Dispose();
         _log?.Release();
         _log = null;
+    }
+
+    private void Write(List<ReadOnlyMemory<byte>> buffers)
+    {
+        if (buffers.Count == 1) Log.Write(buffers[0].Span, SizeInBytes);
+        else Log.Write(buffers, SizeInBytes);
     }
 
     private OffsetIndex NewIndex(bool isNew) =>

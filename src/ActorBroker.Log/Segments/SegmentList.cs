@@ -85,7 +85,8 @@ internal sealed class SegmentList : IDisposable
     }
 
     /// <summary>Writes staged batches: one write per segment they go to.</summary>
-    public void Append(List<StagedBatch> staged, LogSettings settings)
+    /// <param name="mayBuffer">Applies only to the segment that is active now.</param>
+    public void Append(List<StagedBatch> staged, LogSettings settings, bool mayBuffer = false)
     {
         var batches = CollectionsMarshal.AsSpan(staged);
         var nowMs = _clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -94,15 +95,15 @@ internal sealed class SegmentList : IDisposable
         {
             if (Active.MustRollBefore(batches[i], batches[first..i], runBytes, settings, nowMs))
             {
-                Write(batches[first..i], runBytes, nowMs);
-                (first, runBytes) = (i, 0);
+                Write(batches[first..i], runBytes, nowMs, mayBuffer: false);
+                (first, runBytes, mayBuffer) = (i, 0, false);
                 Roll(settings);
             }
 
             runBytes += batches[i].Bytes.Length;
         }
 
-        Write(batches[first..], runBytes, nowMs);
+        Write(batches[first..], runBytes, nowMs, mayBuffer);
     }
 
     /// <summary>Ends the active segment and begins the next one.</summary>
@@ -209,12 +210,12 @@ internal sealed class SegmentList : IDisposable
         foreach (var segment in _segments) segment.Dispose();
     }
 
-    private void Write(ReadOnlySpan<StagedBatch> run, long runBytes, long nowMs)
+    private void Write(ReadOnlySpan<StagedBatch> run, long runBytes, long nowMs, bool mayBuffer)
     {
         if (run.IsEmpty) return;
         _buffers.Clear();
         foreach (ref readonly var batch in run) _buffers.Add(batch.Bytes);
-        Active.Append(run, _buffers, nowMs);
+        Active.Append(run, _buffers, nowMs, mayBuffer);
         SizeInBytes += runBytes;
         _buffers.Clear();
     }

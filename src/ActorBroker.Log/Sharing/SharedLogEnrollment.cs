@@ -23,13 +23,16 @@ internal sealed class SharedLogEnrollment(SharedLog shared, string folder, Actio
     /// <summary>The flushes that have begun and are not completed.</summary>
     public int Pending { get; private set; }
 
+    /// <summary>Whether the shared log is likely to take this segment's next bytes.</summary>
+    public bool Covers(Segment active) => _tail?.BaseOffset == active.BaseOffset && !_wasDeclined && shared.EntryBytesMax > 0;
+
     /// <returns>Null if the log has to flush by itself, or wait for a pending flush.</returns>
     public SharedFlush? TryBegin(Segment active, Offset end)
     {
-        if (_tail is not { } tail || tail.BaseOffset != active.BaseOffset || _wasDeclined || Pending == PendingMax) return null;
+        if (_tail is not { } tail || tail.BaseOffset != active.BaseOffset || !Covers(active) || Pending == PendingMax) return null;
 
         var from = Math.Max(active.FlushedBytes, _handedOver.Tail == tail ? _handedOver.Bytes : 0);
-        if (active.SizeInBytes - from > shared.EntryBytesMax || shared.EntryBytesMax == 0) return null;
+        if (active.SizeInBytes - from > shared.EntryBytesMax) return null;
 
         (_handedOver, Pending) = ((tail, active.SizeInBytes), Pending + 1);
         return new SharedFlush(this, tail, active.FlushedBytes, active.SizeInBytes, end);

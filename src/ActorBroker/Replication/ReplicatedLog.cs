@@ -39,6 +39,7 @@ internal sealed class ReplicatedLog
     private Offset _awaitedEnd, _flushingEnd;
 
     private bool _writesUnawaited;
+    private bool _buffersProposed;
 
     /// <param name="log">Just opened, and entirely durable.</param>
     /// <param name="epochs">The epochs of the log's records, and of the record before them.</param>
@@ -200,21 +201,23 @@ internal sealed class ReplicatedLog
     /// <remarks>Requires <see cref="CanPropose"/>. The replica must get no other input between staging and this call.</remarks>
     /// <param name="isAwaited">False lets the batches count without a flush, as soon as all before them count. Only a replica without
     /// peers may pass that, because recovery takes a log with <see cref="CountsOnlyFlushed"/> to have all that it has voted for.</param>
-    public void ProposeStaged(bool isAwaited = true)
+    /// <param name="mayBuffer">No batch is acknowledged before it is committed.</param>
+    public void ProposeStaged(bool isAwaited = true, bool mayBuffer = false)
     {
         Check.That(!_isPersisting && !_isCallingCore);
         var result = _core.Propose(checked((int)(_log.StagedEnd.Value - _log.Offsets.End.Value)));
         Check.That(result.Outcome == ProposeOutcome.Accepted);
         var hasFollowers = Membership.Voters.Length + Membership.Learners.Length > 1;
         using var batches = hasFollowers ? _log.CopyStaged(CopiedBytesMax) : null;
-        (_proposed, _writesUnawaited) = ((_log.Offsets.End.Value, _log.StagedEnd.Value, batches), !isAwaited);
+        _proposed = (_log.Offsets.End.Value, _log.StagedEnd.Value, batches);
+        (_writesUnawaited, _buffersProposed) = (!isAwaited, mayBuffer);
         try
         {
             ExecuteEffects();
         }
         finally
         {
-            (_proposed, _writesUnawaited) = (default, false);
+            (_proposed, _writesUnawaited, _buffersProposed) = (default, false, false);
         }
     }
 
@@ -483,6 +486,7 @@ internal sealed class ReplicatedLog
         switch (effect)
         {
             case PersistHardState persist:
+                _log.WriteBuffered();    // without a reboot, recovery expects the records that the state refers to
                 _isPersisting = true;
                 _host.Persist(persist.State);
                 return;
@@ -497,7 +501,7 @@ internal sealed class ReplicatedLog
                 Read(read);
                 return;
             case AppendProposed append:
-                WriteStaged();
+                WriteStaged(_buffersProposed);
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
                 return;
             case AppendControl control:
@@ -580,13 +584,14 @@ internal sealed class ReplicatedLog
             rest = rest[size..];
         }
 
-        WriteStaged();
+        WriteStaged(mayBuffer: true);
     }
 
-    private void WriteStaged()
+    private void WriteStaged(bool mayBuffer)
     {
         var startedAt = Speed is null ? 0 : _clock.GetTimestamp();
-        _log.WriteStaged();
+        if (mayBuffer && CountsOnlyFlushed) _log.BufferStaged();
+        else _log.WriteStaged();
         _awaitedEnd = _writesUnawaited ? _awaitedEnd : _log.Offsets.End;
         Speed?.OnWrite(_clock.GetElapsedTime(startedAt));
     }

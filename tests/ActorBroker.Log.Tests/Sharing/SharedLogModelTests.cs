@@ -2,7 +2,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Log.Tests.Sharing;
 
-/// <summary>Random histories of three logs, in which the power fails at any change of the disk, also during recovery.</summary>
+/// <summary>Random histories of three logs, in which the process ends or the power fails at any change of the disk, also during recovery.</summary>
 public sealed class SharedLogModelTests
 {
     private const int Logs = 3;
@@ -58,6 +58,7 @@ public sealed class SharedLogModelTests
                 else if (choice < 93) Truncate(number);
                 else if (choice < 95) _node.Close(number, isClean: _random.Next(2) == 0);
                 else if (choice < 97) _node.Shared.RequestWipe();
+                else if (choice < 98) Assert.Equal(_written[number], _node.ValuesOf(number));
                 else Append(number);
             }
         }
@@ -73,7 +74,7 @@ public sealed class SharedLogModelTests
         private void Append(int number)
         {
             _written[number].Add($"{++_values} ".PadRight(_random.Next(20) == 0 ? _random.Next(9000) : _random.Next(900), '.'));
-            _node.Append(number, _written[number][^1]);
+            _node.Append(number, _written[number][^1], mayBuffer: _random.Next(10) > 0);
         }
 
         /// <summary>Other steps happen between a job's beginning and its run.</summary>
@@ -97,7 +98,7 @@ public sealed class SharedLogModelTests
             _job = null;
             for (var attempts = _random.Next(3); attempts >= 0; attempts--)
             {
-                _node.Disk.Crash((CrashKind)_random.Next((int)CrashKind.LoseUnflushed, (int)CrashKind.LoseSectors + 1), _random);
+                _node.Disk.Crash((CrashKind)_random.Next((int)CrashKind.LoseSectors + 1), _random);
                 _node.Disk.FailAfter(attempts > 0 ? _random.Next(30) : int.MaxValue);
                 var failure = Xunit.Record.Exception(_node.Start);
                 Assert.True(failure is null || (failure is LogIOException && attempts > 0), $"seed {seed}: {failure}");

@@ -32,6 +32,52 @@ public sealed class SharedLogTests
     }
 
     [Fact]
+    public void Small_records_reach_their_segment_in_large_pieces_and_survive_the_process_meanwhile()
+    {
+        var writes = 0;
+        Disk.Fails = (operation, path) => operation == DiskOperation.Write && path == SegmentOf(0) && ++writes < 0;
+        string[] values = ["0", "1", "2", .. Enumerable.Range(3, 12).Select(i => $"{i}".PadRight(7000, '.'))];
+        foreach (var value in values[3..]) _node.Append(0, value, mayBuffer: true);
+        Assert.Equal(1, writes);
+        Assert.Equal(values, _node.ValuesOf(0));
+
+        _node.MakeDurable(0);
+        _node.Append(0, "durable", mayBuffer: true);
+        Assert.Equal(1, _node.MakeDurable(0));
+        _node.Append(0, "not durable", mayBuffer: true);
+        _node.Restart(CrashKind.LoseNothing);
+
+        Assert.Equal([.. values, "durable"], _node.ValuesOf(0));
+        Assert.False(_node[0].Recovery.MayLackTail);
+    }
+
+    [Fact]
+    public void A_buffered_record_that_the_shared_log_has_lost_is_reported_without_a_reboot_too()
+    {
+        _node.Append(0, "a", mayBuffer: true);
+        _node.MakeDurable(0);
+        Disk.Crash(CrashKind.LoseNothing, new Random(1));
+        Disk.DeleteFile(SharedPath);
+        _node.Start();
+
+        Assert.Equal(At(4), _node[0].Recovery.LostEnd);
+    }
+
+    [Fact]
+    public void Buffered_records_that_a_full_disk_refuses_stay_readable_and_are_replayed()
+    {
+        _node.Append(0, "a", mayBuffer: true);
+        _node.MakeDurable(0);
+        Disk.BytesMax = Disk.BytesUsed;
+
+        Assert.Throws<LogIOException>(() => _node.Append(0, "b"));
+        Assert.Equal("a", _node.ValuesOf(0)[^1]);
+        _node.Close(0, isClean: false);
+        Disk.BytesMax = long.MaxValue;
+        Assert.Equal(["0", "1", "2", "a"], _node.ValuesOf(0));
+    }
+
+    [Fact]
     public void Records_are_lost_if_that_flush_does_nothing()
     {
         Disk.IgnoresFlushesIn = SharedPath;

@@ -80,7 +80,12 @@ internal sealed class SharingNode
         return MakeDurable(number) == 1;
     }
 
-    public void Append(int number, string value) => this[number].Append(LogFixture.Batch(value), LogFixture.Epoch(1));
+    public void Append(int number, string value, bool mayBuffer = false)
+    {
+        this[number].Stage(LogFixture.Batch(value), LogFixture.Epoch(1));
+        if (mayBuffer) this[number].BufferStaged();
+        else this[number].WriteStaged();
+    }
 
     /// <returns>For how many of the logs the shared log did it.</returns>
     public int MakeDurable(params int[] numbers)

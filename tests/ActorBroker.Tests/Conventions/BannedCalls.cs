@@ -86,6 +86,7 @@ public static class BannedCalls
                 "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
             new Allowance("src/ActorBroker.Log/Files/DiskFile.cs", "only one of two concurrent flushes would see an error"),
             new Allowance("src/ActorBroker.Log/Files/DeferredWrites.cs", "a truncation or close must wait for a checkpoint in progress"),
+            new Allowance("src/ActorBroker.Log/Files/BufferedFile.cs", "other threads read and flush what the log appends"),
             new Allowance("src/ActorBroker.Log/Sharing/SharedLogEnrollment.cs", "the same for a flush that enrolls the log"),
             new Allowance("src/ActorBroker.Log/Sharing/SharedTail.cs", "the shared log's threads use a file that its log may close"),
             new Allowance("src/ActorBroker.Log/Files/WindowsFiles.cs", "a file's handles on all threads are closed for its rename"),

@@ -41,8 +41,7 @@ public sealed class SharedLogNodeTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(() => !_flushed.IsEmpty);
 
         Task[] others = [.. Enumerable.Range(1, Partitions - 1).Select(partition => ProduceAsync(partition, "waiting"))];
-        await Eventually.TrueAsync(() => Enumerable.Range(1, Partitions - 1).All(partition => Holds(SegmentOf(partition), "waiting")));
-        await Task.WhenAll(Enumerable.Range(1, Partitions - 1).Select(ConsumeAsync));    // each has handed its record over by then
+        await Eventually.TrueAsync(() => NodeStorage.Of(_node!.System).SharedFlushes.Count == Partitions - 1);
 
         Assert.DoesNotContain([first, .. others], write => write.IsCompleted);
         Assert.DoesNotContain("first", await ConsumeAsync(0));
@@ -61,6 +60,7 @@ public sealed class SharedLogNodeTests : IAsyncLifetime, IDisposable
 
         Assert.Equal("fast", (await ConsumeAsync(0))[^1]);
         Assert.Empty(_flushed);
+        Assert.True(Holds(SegmentOf(0), "fast"));    // so it survives the process
     }
 
     [Fact]

@@ -148,7 +148,8 @@ internal sealed class LeaderState : IActiveState
         }
 
         // Without peers, records with acks=1 are committed when they are written, and so cost no flush.
-        Raft.ProposeStaged(isAwaited: _actor.HasPeers || Topic.FlushesEveryWrite || _stagedUnawaited < _stagedBatches.Count);
+        var isAwaited = _actor.HasPeers || Topic.FlushesEveryWrite || _stagedUnawaited < _stagedBatches.Count;
+        Raft.ProposeStaged(isAwaited, mayBuffer: _stagedUnawaited == 0);
         var written = 0L;
         foreach (var batch in _stagedBatches)
         {

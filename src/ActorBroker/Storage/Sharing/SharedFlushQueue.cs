@@ -19,6 +19,8 @@ internal sealed class SharedFlushQueue
     /// <summary>Set before the shared log takes any flush.</summary>
     public IActorRef Writer { get; set; } = ActorRefs.Nobody;
 
+    public int Count => _waiting.Count;
+
     public void Add(SharedFlushEnded reply, IActorRef replica)
     {
         _waiting.Enqueue((reply, replica));
