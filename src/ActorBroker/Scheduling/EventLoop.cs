@@ -34,6 +34,13 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
     [ThreadStatic]
     private static EventLoopGroup? _postsTo;
 
+    /// <summary>The loops that this thread has posted to in <see cref="PostTogether"/>.</summary>
+    [ThreadStatic]
+    private static List<EventLoop>? _toWake;
+
+    [ThreadStatic]
+    private static bool _postsTogether;
+
     private readonly ConcurrentDictionary<long, SocketReadiness> _sockets = new();
     private readonly ConcurrentQueue<Work> _ready = new();
     private readonly ConcurrentQueue<Work> _last = new();
@@ -67,6 +74,30 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
         else
         {
             ThreadPool.UnsafeQueueUserWorkItem(run, mailbox, preferLocal: !runsLast && ++_pooled % LocalRunMax != 0);
+        }
+    }
+
+    /// <summary>Runs the action after all other work of this thread's round, or at once on another thread.</summary>
+    public static void RunAfterRound(Action<IRunnable> run, IRunnable mailbox)
+    {
+        if (_current is { } loop && Volatile.Read(ref loop._stalledRound) != loop._round) loop._last.Enqueue(new Work(run, mailbox));
+        else run(mailbox);
+    }
+
+    /// <summary>Wakes each loop only after the action has posted all its mailboxes. A loop that began with the first would often take
+    /// this thread's core, and handle each of them in a round of its own.</summary>
+    public static void PostTogether<T>(T argument, Action<T> post)
+    {
+        (_toWake, _postsTogether) = (_toWake ?? [], true);
+        try
+        {
+            post(argument);
+        }
+        finally
+        {
+            _postsTogether = false;
+            _toWake.ForEach(static loop => loop.Wake());
+            _toWake.Clear();
         }
     }
 
@@ -157,6 +188,12 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
     private void Post(Work work)
     {
         _posted.Enqueue(work);
+        if (!_postsTogether) Wake();
+        else if (!_toWake!.Contains(this)) _toWake.Add(this);
+    }
+
+    private void Wake()
+    {
         if (!Interlocked.Exchange(ref _isWakePending, true))
         {
             epoll.Wake();

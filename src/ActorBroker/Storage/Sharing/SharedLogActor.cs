@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Log;
+using ActorBroker.Scheduling;
 using Akka.Actor;
 using Akka.Event;
 
@@ -77,15 +78,19 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
         foreach (var (reply, _) in _taken) _flushes.Add(reply.Flush);
         for (var done = 0; done < _taken.Count;)
         {
-            for (var end = done + Write(CollectionsMarshal.AsSpan(_flushes)[done..]); done < end; done++)
-            {
-                _taken[done].Replica.Tell(_taken[done].Reply, ActorRefs.NoSender);
-            }
+            var count = Write(CollectionsMarshal.AsSpan(_flushes)[done..]);
+            EventLoop.PostTogether((Actor: this, done, count), static group => group.Actor.Reply(group.done, group.count));
+            done += count;
         }
 
         _taken.Clear();
         _flushes.Clear();
         BeginJob();
+    }
+
+    private void Reply(int first, int count)
+    {
+        foreach (var (reply, replica) in CollectionsMarshal.AsSpan(_taken).Slice(first, count)) replica.Tell(reply, ActorRefs.NoSender);
     }
 
     private int Write(ReadOnlySpan<SharedFlush> flushes)
