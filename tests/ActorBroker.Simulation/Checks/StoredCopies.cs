@@ -12,8 +12,7 @@ internal static class StoredCopies
     /// <returns>The topics of those records.</returns>
     public static TopicModel[] Inject(ScriptContext run, Action fault)
     {
-        // After a power failure, a record's only copy may be in a shared log. That is soon overwritten, so it saves none.
-        var before = FindSent(run, FilesOf(run).Concat(SharedLogsOf(run)));
+        var before = FindSent(run, FilesOf(run));
         fault();
         var taken = before.Except(FindSent(run, FilesOf(run))).ToHashSet();
         foreach (var record in taken) record.IsTakenByFault = true;
@@ -51,14 +50,8 @@ internal static class StoredCopies
             && contents.Exists(bytes => bytes.AsSpan().IndexOf(value) >= 0);
     }
 
-    private static IEnumerable<KeyValuePair<string, byte[]>> SharedLogsOf(ScriptContext run) =>
-        from node in run.Cluster.Nodes
-        where node.Machine is null
-        let path = SharedLogBytes.FilePath
-        select KeyValuePair.Create(path, SharedLogBytes.PayloadOf(path, node.Disk.Peek(path)));
-
     private static IEnumerable<KeyValuePair<string, byte[]>> FilesOf(ScriptContext run) => run.Topics.Count + run.Trashed.Count == 0 ? []
-        : run.Cluster.Nodes.SelectMany(node => node.Disk.Contents())
+        : run.Cluster.Nodes.SelectMany(node => SharedLogBytes.Replay(node.Disk, node.Disk.Contents()))
             .Where(file => file.Key.Contains(".log", StringComparison.Ordinal) && file.Key != SharedLogBytes.FilePath)
             .Concat(run.Cluster.Bucket.Content.Objects.Where(each => each.Key.Contains("/segments/", StringComparison.Ordinal)));
 }

@@ -40,7 +40,7 @@ internal sealed class HotPath(int seed, Trace trace)
         await ExpectAsync("produce", produce, bytesMax: 8300, _ => ProduceAsync("os", plain[0], records: 1));
         await ExpectAsync("produce of 100 records", produce, bytesMax: 8300, _ => ProduceAsync("os", plain[1], records: 100));
         await ExpectAsync(
-            "durable produce", produce with { Writes = 6, Reads = 3, Flushes = 3, Notes = 6, Messages = 13 },
+            "durable produce", produce with { Flushes = 3, Messages = 13 },
             bytesMax: 10_300 + SharedPages, _ => ProduceAsync("before-ack", durable[0], records: 1));
 
         var fetch = new Cost(Reads: 1, Sends: 1, Receives: 1, Messages: 3);

@@ -233,8 +233,9 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     public byte[] LogOf(TopicPartition partition)
     {
         var folder = Path.Combine(PartitionsFolder, PartitionFolder.NameOf(LastImage.StoredNameOf(partition)));
-        return [.. Disk.ListFiles(folder).Where(file => file.EndsWith(".log", StringComparison.Ordinal))
-            .SelectMany(file => Disk.Peek(Path.Combine(folder, file)))];
+        var paths = Disk.ListFiles(folder).Select(file => MemoryDisk.Native(Path.Combine(folder, file)));
+        var files = SharedLogBytes.Replay(Disk, new(paths.ToDictionary(path => path, path => Disk.Peek(path)), StringComparer.Ordinal));
+        return [.. files.Where(file => file.Key.EndsWith(".log", StringComparison.Ordinal)).SelectMany(file => file.Value)];
     }
 
     /// <summary>Simulates <c>kill -9</c>: written data survives.</summary>

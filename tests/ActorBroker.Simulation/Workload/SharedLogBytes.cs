@@ -27,6 +27,33 @@ internal static class SharedLogBytes
         return [.. ring.ToArray(), .. ring.ToArray()];
     }
 
+    /// <summary>Adds to a node's files the ends of its segments that so far are only in the shared log, as its next start would.</summary>
+    /// <param name="files">By path; at least those of the logs in question.</param>
+    public static SortedDictionary<string, byte[]> Replay(MemoryDisk disk, SortedDictionary<string, byte[]> files)
+    {
+        string[] tokens = [.. files.Keys.Where(path => Path.GetFileName(path) == SharedTailFile.FileName)];
+        if (tokens.Length == 0) return files;
+
+        var copy = new MemoryDisk();    // a read of the node's own disk would count as a call, and might fail
+        copy.Replace(FilePath, disk.Peek(FilePath));
+        var scan = SharedLogScan.Read(copy, FilePath);
+        foreach (var path in tokens)
+        {
+            copy.Replace(path, files[path]);
+            var (folder, enrolled) = (Path.GetDirectoryName(path)!, SharedTailFile.Read(copy, Path.GetDirectoryName(path)!)!);
+            var segment = Path.Combine(folder, SegmentFileName.Of(enrolled.Segment, SegmentFileName.Log));
+            foreach (var (position, bytes) in scan.EntriesOf(enrolled.Token))
+            {
+                if (files.GetValueOrDefault(segment) is { } stored && position <= stored.Length && stored.Length < position + bytes.Length)
+                {
+                    files[segment] = [.. stored, .. bytes.Span[(stored.Length - position)..]];
+                }
+            }
+        }
+
+        return files;
+    }
+
     /// <summary>Whether the entries that are needed lie where an earlier lap has written.</summary>
     public static bool HasWrapped(byte[] bytes) => HeaderOf(bytes) is [> 0 and var sectors, var first, _] && first >= 2 * sectors;
 
