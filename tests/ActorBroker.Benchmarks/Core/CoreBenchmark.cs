@@ -7,6 +7,7 @@ internal static class CoreBenchmark
     private static readonly Dictionary<string, Func<ProcessSet, Task>> Parts = new()
     {
         ["replicated"] = set => new ReplicatedLoads(set).MeasureAsync(),
+        ["flushed"] = set => new DurableLoads(set).MeasureFlushedClientsAsync(),
         ["durable"] = set => new DurableLoads(set).MeasureAsync(),
         ["single"] = SingleNodeLoads.MeasureAsync,
     };

@@ -21,28 +21,38 @@ internal sealed class DurableLoads(ProcessSet set)
         await MeasureOneNodeAsync();
     }
 
-    private static List<Server> Flushing(List<Server> builds) => [builds[0], .. builds.Skip(1).Select(each => each.With("before-ack"))];
-
-    private async Task MeasureThreeNodesAsync()
+    /// <summary>The runs have the suite's full length, because each has a new topic, whose replicas first flush their new files.</summary>
+    public async Task MeasureFlushedClientsAsync()
     {
         using var slow = await SlowFlushes.PreloadAsync(delayMs: 2);
         var builds = await set.StartBuildsAsync(nodes: 3);
         var floor = await set.StartFloorAsync(nodes: 3);
-        List<Server> flushing = [.. Flushing(builds), floor], unflushed = [builds[0].With("os"), .. builds.Skip(1)];
+        List<Server> flushing = [.. Flushing(builds), floor];
 
         // The JIT compiler needs about 15 s of load, and a node creates its shared log only after some flushes.
-        await set.Tool.SuiteAsync(unflushed, $"--loads {Clients} --runs 1 --duration 6");
-        await set.Tool.SuiteAsync(flushing, $"--loads {Clients} --runs 2 --duration 4");
+        await set.Tool.SuiteAsync(Flushing(builds), $"--loads {Clients} --runs 1 --duration 20");
+        await set.Tool.SuiteAsync([floor], $"--loads {Clients} --runs 1 --duration 2");
         await WarnWithoutSharedLogAsync(builds[0]);
 
-        var row = await RecordAsync(flushing, Clients, ", flushed", ReplicatedSize, ProcessSet.Rate, ProcessSet.Cpu, "p50Ms");
-        Compare(row, Flushing(builds), OverFlushingRelease);
-        Compare(row, [builds[0], floor], OverFloor);
+        set.Record(await set.Tool.SuiteAsync(flushing, $"--loads {Clients} --runs 1"), "", ProcessSet.Rate, ProcessSet.Cpu, "p50Ms");
+        Compare($"{Clients}: {ProcessSet.Rate}", Flushing(builds), OverFlushingRelease);
+        Compare($"{Clients}: {ProcessSet.Rate}", [builds[0], floor], OverFloor);
 
         slow.Begin();
-        row = await RecordAsync(flushing, Clients, SlowDisk, ReplicatedSize, ProcessSet.Rate, "p50Ms");
-        Compare(row, Flushing(builds), OverFlushingRelease);
+        set.Record(await set.Tool.SuiteAsync(flushing, $"--loads {Clients} --runs 1"), SlowDisk, ProcessSet.Rate, "p50Ms");
+        Compare($"{Clients}{SlowDisk}: {ProcessSet.Rate}", Flushing(builds), OverFlushingRelease);
         slow.End();
+    }
+
+    private static List<Server> Flushing(List<Server> builds) => [builds[0], .. builds.Skip(1).Select(each => each.With("before-ack"))];
+
+    private async Task MeasureThreeNodesAsync()
+    {
+        var builds = await set.StartBuildsAsync(nodes: 3);
+        var floor = await set.StartFloorAsync(nodes: 3);
+        List<Server> unflushed = [builds[0].With("os"), .. builds.Skip(1)];
+        await set.Tool.SuiteAsync(builds, $"--loads {Clients} --runs 2");
+        await set.Tool.SuiteAsync([floor], $"--loads {Clients} --runs 1 --duration 2");
 
         Compare(await RecordAsync(unflushed, Clients, ", os", ReplicatedSize, ProcessSet.Rate, ProcessSet.Cpu), builds, NoLowerRate);
         Compare(await RecordAsync(builds, "replicated-acks-1", "", ReplicatedSize, ProcessSet.Rate, ProcessSet.Cpu), builds, NoLowerRate);

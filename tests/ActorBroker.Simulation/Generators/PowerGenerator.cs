@@ -31,7 +31,7 @@ internal static class PowerGenerator
     private static readonly (string Steps, (string Path, int Changes)[] Targets)[] Situations =
     [
         // The shared log is written, reclaimed and used again.
-        ("$F; $W; write * shape=binary; $W; commit plain; $W; write * shape=many; $W", [(Ring, 40)]),
+        ("$W; $W; $W; $W; $W; $W; $F; $W; write * shape=binary; $W; commit plain; $W; write * shape=many; $W", [(Ring, 40)]),
         ("$F; write rolled; write rolled shape=many; write rolled via=transaction", [("partitions/rolled-0", 16), (Tokens, 3)]),
         ("write compacted shape=many; wait 1; $F; write compacted shape=tombstone; wait 3", [("partitions/compacted-0", 24), (Staged, 8)]),
         ($"write erased shape=many; $F; erase erased key=$K; {ErasureEnds}", [("partitions/erased-0", 24), (Staged, 8), (Ring, 8)]),
