@@ -3,7 +3,8 @@ namespace ActorBroker.Log.Files;
 /// <summary>A segment's file, which can keep small appends in memory and write them later in one piece. Reads see them, and every other
 /// operation writes them first.</summary>
 /// <remarks>Disposing drops them, as the end of the process would. So only bytes that the <see cref="SharedLog"/> gets a copy of may be
-/// buffered. A flush frees the memory, and the shared log flushes each segment before it reuses its space, which bounds the total.</remarks>
+/// buffered. A flush frees the memory, and the shared log flushes each segment before it reuses its space, which bounds the
+/// total.</remarks>
 internal sealed class BufferedFile(ILogFile file) : ILogFile
 {
     private const int BufferBytesMin = 4 * ByteSizes.KiB, BufferBytesMax = 64 * ByteSizes.KiB;

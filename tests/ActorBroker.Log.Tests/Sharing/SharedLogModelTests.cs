@@ -2,7 +2,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Log.Tests.Sharing;
 
-/// <summary>Random histories of three logs, in which the process ends or the power fails at any change of the disk, also during recovery.</summary>
+/// <summary>Random histories of three logs, which crash in every way at any change of the disk, also during recovery.</summary>
 public sealed class SharedLogModelTests
 {
     private const int Logs = 3;

@@ -141,15 +141,16 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
 
     private void Report(SharedLogReplay replay)
     {
+        var replicas = MessageFormat.Count(replay.Logs, "replica");
         if (replay.IsDamaged)
         {
             _log.Warning(
-                "{0} is damaged or missing. If the machine has rebooted, {1} replicas may lack their last records",
-                _storage.SharedLog.FilePath, replay.Logs);
+                "{0} is damaged or missing, so the last records of {1} on this node may be lost. See docs/repair.md",
+                _storage.SharedLog.FilePath, replicas);
         }
         else
         {
-            _log.Info("Replayed {0} bytes of the shared log into {1} replicas", replay.Bytes, replay.Logs);
+            _log.Info("Replayed {0} bytes of the shared log into {1}", replay.Bytes, replicas);
         }
     }
 
