@@ -13,8 +13,11 @@ public sealed class ActorFailureTests
     private const string Topic = "orders";
 
     /// <summary>The actors that these tests do not kill. A client session's failure only closes its connection, the partitions of internal
-    /// topics behave like those of "orders", and unnamed actors serve only one request.</summary>
-    private const string Skipped = @"^broker/(kafka/client|partitions/shard-N/__\w+)-N$|^broker/(groups|transactions)/\$N$";
+    /// topics behave like those of "orders", a partition's flusher fails as its partition, and unnamed actors serve only one
+    /// request.</summary>
+    private const string Skipped =
+        @"^broker/(kafka/client|partitions/shard-N/__\w+)-N$|^broker/partitions/shard-N/\w+-N/flush$|^broker/(groups|transactions)/\$N$";
+
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>The actors whose failure a node survives. Any other one must stop it.</summary>

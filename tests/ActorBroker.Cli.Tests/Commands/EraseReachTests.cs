@@ -148,10 +148,13 @@ public sealed class EraseReachTests : IAsyncLifetime
             using var reader = new StreamReader(file, Encoding.Latin1);
             return reader.ReadToEnd().Contains($"\"{text}\"", StringComparison.Ordinal);
         }
-        catch (IOException gone)
-            when (gone is FileNotFoundException or DirectoryNotFoundException || path.EndsWith("lock", StringComparison.Ordinal))
+        catch (IOException gone) when (gone is FileNotFoundException or DirectoryNotFoundException || IsLocked(path))
         {
             return false;
         }
     });
+
+    /// <summary>Neither a lock file nor an upload of the cluster's own objects has records of a topic.</summary>
+    private static bool IsLocked(string path) => path.EndsWith("lock", StringComparison.Ordinal)
+        || (Path.GetExtension(path) == ".part" && path.Contains(Path.Combine("objects", "cluster"), StringComparison.Ordinal));
 }

@@ -116,7 +116,7 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
 
         if (!_isPaused && _writer.NextJob(mayCreate: _storage.MayShareLog) is { } job)
         {
-            (_worker ??= Context.ActorOf(Akka.Actor.Props.Create<Worker>().WithDispatcher(Dispatcher), "jobs")).Tell(job);
+            (_worker ??= Context.ActorOf(Akka.Actor.Props.Create<SharedLogJobActor>().WithDispatcher(Dispatcher), "jobs")).Tell(job);
         }
 
         if (!_writer.IsBusy) _closer?.Tell(new SharedLogClosed());
@@ -169,9 +169,9 @@ internal sealed class SharedLogActor : ReceiveActor, IWithTimers
 
     private sealed record RetryTick : IDeadLetterSuppression;
 
-    private sealed class Worker : ReceiveActor
+    private sealed class SharedLogJobActor : ReceiveActor
     {
-        public Worker() => Receive<SharedLogJob>(job =>
+        public SharedLogJobActor() => Receive<SharedLogJob>(job =>
         {
             job.Run();
             Sender.Tell(new JobEnded(job));
