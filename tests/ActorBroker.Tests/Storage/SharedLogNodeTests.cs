@@ -80,6 +80,25 @@ public sealed class SharedLogNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_change_to_os_writes_the_buffered_records_because_they_then_count_without_a_flush()
+    {
+        await StartSharingAsync(Small);
+        HoldFlushes();
+        var write = ProduceAsync(0, "buffered");
+        await Eventually.TrueAsync(() => !_flushed.IsEmpty);
+        Assert.False(Holds(SegmentOf(0), "buffered"));
+
+        await using var client = await KafkaClient.ConnectAsync(_node!);
+        var change = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }] };
+        change.Resources[0].Configs.Add(new() { Name = "flush.policy", Value = "os" });
+        await client.AskAsync<IncrementalAlterConfigsResponse>(change, 1);
+
+        await Eventually.TrueAsync(() => Holds(SegmentOf(0), "buffered"), TimeSpan.FromSeconds(10));
+        _release.SetResult();
+        await write;
+    }
+
+    [Fact]
     public async Task After_a_failed_flush_a_partition_acknowledges_only_what_it_has_flushed_itself()
     {
         await StartSharingAsync(Small);

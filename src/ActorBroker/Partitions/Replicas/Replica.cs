@@ -373,6 +373,11 @@ internal sealed class Replica : IReplicatedLogHost
             Flushes.Flush();    // nobody would notice what a power failure takes from it until it is needed
         }
 
+        if (settings.FlushPolicy != FlushPolicy.BeforeAck)
+        {
+            Log.WriteBuffered();    // from now on, a record counts without a flush, and so must survive the process
+        }
+
         Raft.CountsOnlyFlushed = settings.FlushPolicy == FlushPolicy.BeforeAck;
         Keys = KeyedLog.Reconfigure(Keys, _actor, this);
     }
