@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
@@ -8,7 +7,7 @@ using static ActorBroker.Messages.AccessOperation;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>The routes of the JSON API. Each needs the same permissions as the equivalent Kafka request.</summary>
-internal static class RouteTable
+internal static partial class RouteTable
 {
     public const string Root = "/api/v1/";
     private const string Get = "GET", Post = "POST", Put = "PUT", Patch = "PATCH", Remove = "DELETE";
@@ -103,12 +102,7 @@ internal static class RouteTable
             "DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.",
             OnTopic(Read, "name") with { Form = "{0}" + InternalNames.MembersSuffix })
             .Returns(StreamsApi.DescribeAsync),
-        new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.")
-            .Returns(ConnectorsApi.ListAsync),
-        new Route(
-            "ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read),
-            OnConnectors(Write))
-            .WithHandler<ConnectorControlRequest>(ConnectorsApi.ControlAsync).AsChange(),
+        .. ConnectorRoutes(),
 
         new Route("ListNodes", Get, "nodes", "Nodes, and partition reassignments in progress.", OnCluster(Describe))
             .Returns(NodesApi.ListAsync),
@@ -177,7 +171,4 @@ internal static class RouteTable
 
     private static RoutePermission[] ToReplay() =>
         [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + InternalNames.ReplayedSuffix }];
-
-    private static RoutePermission OnConnectors(AccessOperation operation) =>
-        OnTopic(operation, "workers") with { Form = ConnectorCatalog.DescriptionsOf("{0}") };
 }

@@ -15,7 +15,6 @@ namespace ActorBroker.WebConsole.Tests.Api;
 public sealed class PermissionsTests(ConsoleFixture fixture)
 {
     private const string DeadLetters = "w-dead-letters";
-    private const string Connectors = "Read Topic __connect.main.descriptions, Write Topic __connect.main.descriptions, Alter Cluster";
     private const string Replay = $"Read Topic {DeadLetters}, Write Topic w2, Write Topic {DeadLetters}.replayed";
     private const string Schema = """{"schema": "\"string\""}""";
     private const string Acls = """[{"principal": "walked", "resource": "Topic", "name": "w", "operation": "Read"}]""";
@@ -45,7 +44,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         ("ReplayDeadLetter", $"dead-letters/{DeadLetters}/letters/0@0/replay/w2", "{}", Replay),
         ("ReplayDeadLetters", $"dead-letters/{DeadLetters}/replay/w2", "{}", Replay),
         ("DescribeStream", "streams/w", null, "Read Topic w-members"),
-        ("ControlConnector", "connectors/main/w", """{"action": "pause"}""", Connectors),
+        .. ConnectorRouteCases.All,
         ("ListNodes", "nodes", null, "Describe Cluster"),
         ("ListPlacement", "placement", null, "Describe Cluster"),
         ("DrainNode", "nodes/1/drain", """{"isDrained": false}""", "AlterConfigs Cluster"),
