@@ -20,9 +20,13 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>The previous release would ignore the file, and lose acknowledged records in a power failure.</summary>
     public static readonly ClusterFeature SharedLog = new("one flush for all partitions of a node");
 
+    /// <summary>The previous release compares a rule's host as text, so it would ignore the rule.</summary>
+    public static readonly ClusterFeature AclRanges = new("address ranges in ACLs");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
-    public static IReadOnlyList<ClusterFeature> All { get; } = [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables, SharedLog];
+    public static IReadOnlyList<ClusterFeature> All { get; } =
+        [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables, SharedLog, AclRanges];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "
