@@ -52,6 +52,7 @@ internal static class EventsApi
                 (withInternal || !InternalNames.HasPrefix(name))
                     && call.Caller.HasPermission(new RequiredPermission(AccessOperation.Describe, resource, name)),
         };
+        TimeInterval.Check(filter.Since, filter.Until);
         var events = await call.Admin.ReadEventsAsync(filter, ct: call.Ct);
         return new EventsView([.. events.Reverse().Take(take).Select(ViewOf)], events.Count > take, [.. EventKinds.All]);
     }

@@ -103,6 +103,7 @@ internal static class RecordsApi
     {
         var (source, target) = (call.Topic(), Writable(call, call.Topic("target")));
         if (source.Name == target.Name) throw Refusal.BadRequest("Records are copied to another topic than their own.");
+        if (query.IsCount) throw Refusal.BadRequest("A copy cannot only count. Send this query as a search.");
         using var permit = call.Services.Searches.Take(call.Caller.RateLimitedUser);
         var search = await RecordSearch.BeginAsync(call, source, query with { Order = SearchOrder.Oldest }, CopiedMax);
         var (sent, bytes) = (new List<Task>(), 0L);

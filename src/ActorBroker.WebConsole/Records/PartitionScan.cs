@@ -8,11 +8,14 @@ namespace ActorBroker.WebConsole.Records;
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class SharedSearchState(SearchQuery query, RecordFilter filter)
 {
+    private const int CountedPerStepMax = 50_000;
+
     public RecordFilter Filter => filter;
 
     public bool IsBackward => query.Order == SearchOrder.Newest;
 
-    public int Limit => query.Limit;
+    /// <summary>The matches that one partition may hold. A count has no limit, and takes them in steps of this size.</summary>
+    public int Limit => query.IsCount ? CountedPerStepMax : query.Limit;
 
     public long Records { get; set; }
 
@@ -21,7 +24,7 @@ internal sealed class SharedSearchState(SearchQuery query, RecordFilter filter)
 
     /// <summary>The remaining memory for copies of matches that are not returned yet. Matches without a copy are read again
     /// later.</summary>
-    public long BytesLeft { get; set; } = 16 * ByteSizes.MiB;
+    public long BytesLeft { get; set; } = query.IsCount ? 0 : 16 * ByteSizes.MiB;
 }
 
 /// <param name="Copy">Null if the memory budget was used up.</param>

@@ -5,13 +5,12 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.WebConsole.Records;
 
 /// <summary>Decides whether a record matches a query, either in its stored bytes or in the decoded form that the console shows. Allocates
-/// only to decode, and for field filters.</summary>
+/// only to decode.</summary>
 /// <remarks>Not thread-safe.</remarks>
 /// <param name="query">Its texts have at most <see cref="LengthMax"/> characters.</param>
 internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas, CancellationToken ct)
 {
-    /// <summary>The longest search text, in characters. Such a text fits several times into the buffer of a
-    /// <see cref="TextFinder"/>.</summary>
+    /// <summary>The longest search text, in characters.</summary>
     public const int LengthMax = 1000;
 
     private readonly byte[]? _key = BytesOf(query.Key);
@@ -20,14 +19,21 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
     private readonly byte[]? _headerName = BytesOf(query.Header?.Split('=', 2)[0]);
     private readonly TextFinder? _headerText = FinderOf(query.Header?.Split('=', 2).ElementAtOrDefault(1));
     private readonly FieldFilter? _fields = string.IsNullOrWhiteSpace(query.Where) ? null : new(query.Where);
+
+    /// <summary>A whole window key is shown as a JSON object.</summary>
+    private readonly bool _mayMatchWindow = query.Key is null or ['{', ..] || query.Text is not null;
     private readonly long _sinceMs = query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue;
     private readonly long _untilMs = query.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
 
     /// <summary>False if the batch's bytes show that none of its records matches.</summary>
-    public bool MayBeIn(BatchView batch) => batch.Codec != CompressionCodec.None
-        || ((_headerName is null || batch.Payload.IndexOf(_headerName) >= 0)
-            && (((_key is null || _binaryKey is not null || batch.Payload.IndexOf(_key) >= 0)
-                && _text?.MayBeIn(batch.Payload) != false) || NeedsDecoding(batch)));
+    public bool MayBeIn(BatchView batch)
+    {
+        if (batch.MaxTimestamp < _sinceMs) return false;
+        if (batch.Codec != CompressionCodec.None) return true;
+        if (_headerName is not null && batch.Payload.IndexOf(_headerName) < 0) return false;
+        var mayHaveKey = _key is null || _binaryKey is not null || batch.Payload.IndexOf(_key) >= 0;
+        return (mayHaveKey && _text?.MayBeIn(batch.Payload) != false) || NeedsDecoding(batch);
+    }
 
     public bool Matches(in Record record)
     {
@@ -38,12 +44,14 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
         if (_text is null && _fields is null) return true;
         var value = Decoded(record, isKey: false, query.ValueDecoder);
         return (_text is null || Has(_text, record.Value.Span, value) || Has(_text, record.Key.Span, key))
-            && _fields?.Matches(key ?? record.Key.Span, value ?? record.Value.Span) != false;
+            && _fields?.Matches(OrStored(key, record.Key), OrStored(value, record.Value)) != false;
     }
 
     private static byte[]? BytesOf(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
 
     private static TextFinder? FinderOf(string? text) => string.IsNullOrEmpty(text) ? null : new(text);
+
+    private static NullableBytes OrStored(byte[]? decoded, NullableBytes stored) => decoded is null || stored.IsNull ? stored : decoded;
 
     private static bool Has(TextFinder text, ReadOnlySpan<byte> stored, byte[]? decoded) =>
         text.IsIn(stored) || (decoded is not null && text.IsIn(decoded));
@@ -54,12 +62,14 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
     private bool NeedsDecoding(BatchView batch)
     {
         if (query is not { KeyDecoder: DecoderChoice.Auto, ValueDecoder: DecoderChoice.Auto }) return true;
-        if (schemas == RegisteredSchemas.None) return false;
+        var hasSchemas = schemas != RegisteredSchemas.None;
+        if (!hasSchemas && !_mayMatchWindow) return false;
         using var records = new RecordReader(batch);
         while (records.MoveNext())
         {
             var record = records.Current;
-            if (schemas.MayDescribe(SchemaTag.Of(record, isKey: false)) || schemas.MayDescribe(SchemaTag.Of(record, isKey: true)))
+            if (WindowKeys.IsPlausible(record.Key.Span) || (hasSchemas
+                && (schemas.MayDescribe(SchemaTag.Of(record, isKey: false)) || schemas.MayDescribe(SchemaTag.Of(record, isKey: true)))))
             {
                 return true;
             }
@@ -74,7 +84,7 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
         var payload = isKey ? record.Key.Span : record.Value.Span;
         if (decoder == DecoderChoice.Text) return null;
         if (decoder != DecoderChoice.Auto) return BytesOf(PlainDecoders.Decode(decoder, payload, RecordViewer.ExportedBytesMax)?.Text);
-        if (WindowKeys.IsPlausible(payload)) return WindowKeys.ToJson(payload);
+        if (isKey && WindowKeys.IsPlausible(payload)) return WindowKeys.ToJson(payload);
         var tag = SchemaTag.Of(record, isKey);
         if (!schemas.MayDescribe(tag)) return null;
 

@@ -11,16 +11,19 @@ namespace ActorBroker.WebConsole.Records;
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class RecordSearch
 {
+    /// <summary>Converts the limit on bytes to a number of records that a search scans without reaching it.</summary>
+    private const int AssumedRecordBytes = 2 * ByteSizes.KiB;
+
     private static readonly TimeSpan WorkTimeMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
     private readonly BrokerAdmin _admin;
     private readonly TimeProvider _clock;
     private readonly string _topic;
-    private readonly SearchQuery _query;
     private readonly SharedSearchState _work;
     private readonly List<PartitionScan> _scans = [];
-    private readonly Dictionary<int, long> _ends = [];
     private readonly List<int> _offline = [];
+    private SearchQuery _query;
+    private Dictionary<int, long> _ends = [];
     private long _total;
     private int _found;
 
@@ -34,16 +37,16 @@ internal sealed class RecordSearch
     {
         get
         {
-            var stop = _scans.TrueForAll(scan => scan.IsDone) ? SearchStop.End : _found == _query.Limit ? SearchStop.Limit
-                : SearchStop.Work;
-            var next = stop == SearchStop.End ? null : _query with
-            {
-                From = _scans.ToDictionary(scan => scan.Partition, scan => scan.RemainingRange.From),
-                To = _scans.ToDictionary(scan => scan.Partition, scan => scan.RemainingRange.To),
-            };
+            var next = !_scans.TrueForAll(scan => scan.IsDone)
+                ? _query with { From = Remaining(_query.From, range => range.From), To = Remaining(_query.To, range => range.To) }
+                : _query.Deferred is { } deferred ? _query with { From = deferred.From, To = deferred.To, Deferred = null }
+                : null;
+            var stop = next is null ? SearchStop.End : IsFull ? SearchStop.Limit : SearchStop.Work;
             return new SearchEnd(stop, Progress, next, _ends, _offline);
         }
     }
+
+    private bool IsFull => _found == _query.Limit && !_query.IsCount;
 
     /// <summary>Determines the offset ranges to search. Records written later are not found.</summary>
     /// <param name="limitMax">The maximum for the query's limit.</param>
@@ -64,6 +67,7 @@ internal sealed class RecordSearch
                 $"The search text has {length} characters, and the limit is {RecordFilter.LengthMax}. Search for a part of it.");
         }
 
+        TimeInterval.Check(query.Since, query.Until);
         if (query.Partition is { } number && topic.Partition(number) is null)
         {
             throw Refusal.BadRequest(
@@ -86,10 +90,14 @@ internal sealed class RecordSearch
         var reportedAt = startedAt;
         var waiting = new PriorityQueue<PartitionScan, (long, int)>(
             _scans.Where(scan => !scan.IsDone).Select(scan => (scan, (scan.Rank, scan.Partition))));
-        while (_found < _query.Limit && waiting.TryDequeue(out var scan, out _))
+        while (!IsFull && waiting.TryDequeue(out var scan, out _))
         {
             var isLate = _clock.GetElapsedTime(startedAt) > WorkTimeMax;
-            if (scan.HasFound && !(isLate && _found > 0))
+            if (scan.HasFound && _query.IsCount)
+            {
+                for (; scan.HasFound; _found++) scan.Take();
+            }
+            else if (scan.HasFound && !(isLate && _found > 0))
             {
                 if (await CopyOfAsync(scan.Partition, scan.Take(), ct) is { } record)
                 {
@@ -118,36 +126,61 @@ internal sealed class RecordSearch
     private async ValueTask<StoredRecord?> CopyOfAsync(int partition, SearchMatch found, CancellationToken ct) =>
         found.Copy ?? await StoredRecord.ReadAsync(_admin, new TopicPartition(_topic, partition), found.Offset, ct);
 
+    /// <summary>An offline partition keeps its bound, because it would otherwise be searched from the start when it returns.</summary>
+    private Dictionary<int, long> Remaining(IReadOnlyDictionary<int, long>? requested, Func<(long From, long To), long> bound) =>
+        _scans.Select(scan => KeyValuePair.Create(scan.Partition, bound(scan.RemainingRange)))
+            .Concat(requested?.Where(each => _offline.Contains(each.Key)) ?? []).ToDictionary();
+
+    /// <summary>No record before the first one of <c>Since</c> can match. <c>Until</c> gives no such bound, because an old timestamp may
+    /// come at any offset.</summary>
     private async Task BoundAsync(TopicPartition[] partitions, CancellationToken ct)
     {
-        var (starts, ends) = (await OffsetsAsync(OffsetSpec.Earliest), await OffsetsAsync(OffsetSpec.Latest));
-        var since = _query.Since is { } first ? await OffsetsAsync(At(first)) : null;
-        var until = _query.Until is { } last ? await OffsetsAsync(At(last)) : null;
-        foreach (var partition in partitions)
+        var starts = await OffsetsAsync(partitions, OffsetSpec.Earliest, ct);
+        _ends = await OffsetsAsync(partitions, OffsetSpec.Latest, ct);
+        var since = _query.Since > DateTimeOffset.UnixEpoch ? await FirstOffsetsAsync(partitions, _query.Since.Value, ct) : starts;
+        Dictionary<int, long> from = [], to = [];
+        foreach (var (number, end) in _ends)
         {
-            var (number, end) = (partition.Partition, ends[partition].Offset.Value);
-            long?[] lower =
-                [starts[partition].Offset.Value, OrEnd(since), RequestedOffset(_query.From), _work.IsBackward ? null : _query.Offset];
-            long?[] upper =
-                [end, OrEnd(until), RequestedOffset(_query.To), _work.IsBackward && _query.Offset < end ? _query.Offset + 1 : null];
-            var to = Math.Max(0, upper.Min()!.Value);
-            var from = Math.Min(lower.Max()!.Value, to);
-            _scans.Add(new PartitionScan(_admin, partition, from, to, _work));
-            _ends[number] = end;
-            _total += to - from;
+            long?[] lower = [starts[number], since[number], RequestedOffset(_query.From), _work.IsBackward ? null : _query.Offset];
+            long?[] upper = [end, RequestedOffset(_query.To), _work.IsBackward && _query.Offset < end ? _query.Offset + 1 : null];
+            to[number] = Math.Max(0, upper.Min()!.Value);
+            from[number] = Math.Min(lower.Max()!.Value, to[number]);
 
             long? RequestedOffset(IReadOnlyDictionary<int, long>? offsets) =>
                 offsets is not null && offsets.TryGetValue(number, out var offset) ? offset : null;
-
-            long? OrEnd(IReadOnlyDictionary<TopicPartition, FoundOffset>? found) =>
-                found?[partition].Offset.Value is < 0 ? end : found?[partition].Offset.Value;
         }
 
-        // Negative timestamps have special meanings in ListOffsets.
-        static OffsetSpec At(DateTimeOffset time) =>
-            OffsetSpec.AtTimestamp(time < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : time);
+        if (await DeferAsync(partitions, new SearchRanges(from, to), ct) is { } deferred)
+        {
+            (_query, to) = (_query with { Deferred = deferred }, deferred.From.ToDictionary());
+        }
 
-        Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(OffsetSpec spec) =>
-            _admin.OffsetsAsync(partitions, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, WorkTimeMax, ct);
+        _scans.AddRange(partitions.Select(each => new PartitionScan(_admin, each, from[each.Partition], to[each.Partition], _work)));
+        _total = _scans.Sum(scan => scan.To - scan.From);
     }
+
+    /// <summary>A backward search for an old interval would spend its limits on the newer records, of which hardly any match. If those are
+    /// many, they are searched last.</summary>
+    /// <returns>Null to search all in order.</returns>
+    private async Task<SearchRanges?> DeferAsync(TopicPartition[] partitions, SearchRanges all, CancellationToken ct)
+    {
+        if (_query is not { Order: SearchOrder.Newest, From: null, To: null, Until: { } until } || until <= DateTimeOffset.UnixEpoch)
+        {
+            return null;
+        }
+
+        var newer = (await FirstOffsetsAsync(partitions, until, ct))
+            .ToDictionary(each => each.Key, each => Math.Clamp(each.Value, all.From[each.Key], all.To[each.Key]));
+        var areMany = newer.Sum(each => all.To[each.Key] - each.Value) > _query.WorkBytes / AssumedRecordBytes;
+        return areMany ? all with { From = newer } : null;
+    }
+
+    /// <returns>By partition: the offset of the first record of that time or later, or else the end.</returns>
+    private async Task<Dictionary<int, long>> FirstOffsetsAsync(TopicPartition[] partitions, DateTimeOffset time, CancellationToken ct) =>
+        (await OffsetsAsync(partitions, OffsetSpec.AtTimestamp(time), ct))
+            .ToDictionary(each => each.Key, each => each.Value < 0 ? _ends[each.Key] : each.Value);
+
+    private async Task<Dictionary<int, long>> OffsetsAsync(TopicPartition[] partitions, OffsetSpec spec, CancellationToken ct) =>
+        (await _admin.OffsetsAsync(partitions, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, WorkTimeMax, ct))
+            .ToDictionary(each => each.Key.Partition, each => each.Value.Offset.Value);
 }

@@ -126,7 +126,8 @@ internal sealed class RecordViewer(ApiCall call, int bytesMax)
                 { Problem = $"The {decoder} decoder does not take {MessageFormat.Count(bytes.Length, "byte")}." };
         }
 
-        if (WindowKeys.IsPlausible(bytes) && PlainDecoders.Decode(DecoderChoice.Window, bytes, bytesMax) is { } window) return window;
+        var isWindow = isKey && WindowKeys.IsPlausible(bytes);
+        if (isWindow && PlainDecoders.Decode(DecoderChoice.Window, bytes, bytesMax) is { } window) return window;
         if (!SchemaTag.Of(bytes, record.Headers, isKey).NamesSchema) return Plain(bytes, bytesMax);
         _schemas ??= await RegisteredSchemas.ReadAsync(call);
         if (_schemas.Snapshot is not { } schemas) return Plain(bytes, bytesMax) with { Problem = _schemas.Failure };

@@ -16,7 +16,7 @@ internal sealed record SearchQuery
     [Description("The whole key, as UTF-8 or as decoded.")]
     public string? Key { get; init; }
 
-    [Description("A part of the key or the value, as stored or as decoded. Ignores ASCII case, and whitespace around JSON punctuation.")]
+    [Description("A part of the key or the value, as stored or as decoded. Ignores case, and how JSON is escaped and indented.")]
     public string? Text { get; init; }
 
     [Description("Conditions on decoded fields, such as: status = placed and $key.id > 7. Operators: = != < <= > >= ~ (contains).")]
@@ -29,13 +29,16 @@ internal sealed record SearchQuery
     [Description("Return up to 8 MiB of each key and value, instead of 2 KiB.")]
     public bool IsExport { get; init; }
 
+    [Description("Return no records, and only count them in the progress. The limit does not apply.")]
+    public bool IsCount { get; init; }
+
     [Description("NAME requires the header. NAME=TEXT also requires its value to contain the text.")]
     public string? Header { get; init; }
 
-    [Description("Inclusive. The search of each partition begins at its first record of that time.")]
+    [Description("Only records of this time or later.")]
     public DateTimeOffset? Since { get; init; }
 
-    [Description("Exclusive. The search of each partition ends before its first record of that time.")]
+    [Description("Only records before this time.")]
     public DateTimeOffset? Until { get; init; }
 
     public int? Partition { get; init; }
@@ -56,7 +59,13 @@ internal sealed record SearchQuery
 
     [Description("By partition: the end offset, exclusive.")]
     public IReadOnlyDictionary<int, long>? To { get; init; }
+
+    [Description("Set in a continuation: the offsets to search after these, which can match only if timestamps are out of order.")]
+    public SearchRanges? Deferred { get; init; }
 }
+
+/// <summary>By partition: the start offset, and the end offset, exclusive.</summary>
+internal sealed record SearchRanges(IReadOnlyDictionary<int, long> From, IReadOnlyDictionary<int, long> To);
 
 /// <param name="Records">The number of offsets scanned.</param>
 /// <param name="Total">The number of offsets to scan.</param>

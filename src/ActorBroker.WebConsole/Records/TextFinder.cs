@@ -1,37 +1,40 @@
 using System.Buffers;
-using System.Numerics;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>Finds a text in UTF-8, ignoring ASCII case and the whitespace around JSON's punctuation, which the console reformats.</summary>
+/// <summary>Finds a text in UTF-8, in any letter case, and however JSON spells it: with escapes, or with other whitespace around its
+/// punctuation, which the console reformats.</summary>
 /// <remarks>Not thread-safe. Allocates nothing per record.</remarks>
-internal sealed class TextFinder
+internal sealed partial class TextFinder
 {
-    private const int FoldedBytesMax = 16 * ByteSizes.KiB;
-    private const string JsonPunctuation = "{}[],:";
-    private static readonly SearchValues<byte> Punctuation = SearchValues.Create(Encoding.ASCII.GetBytes(JsonPunctuation));
-    private readonly byte[] _folded = new byte[FoldedBytesMax];
-    private readonly byte[] _text;
+    private const int PartsMax = 3;
+    private readonly ArrayBufferWriter<byte> _folded = new(), _marked = new();
+
+    /// <summary>One for each level of escapes. JSON in a JSON string, such as a database's JSON column, has two.</summary>
+    private readonly ArrayBufferWriter<byte>[] _unescaped = [new(), new()];
+    private readonly byte[][] _text;
     private readonly byte[]? _binary;
 
-    /// <summary>The text without the whitespace around JSON punctuation; null if it has no punctuation.</summary>
-    private readonly byte[]? _compact;
+    /// <summary>The text as a fragment of JSON, which may begin inside or outside a string; none if it has no structure.</summary>
+    private readonly byte[][] _fragments;
 
-    /// <summary>The parts that occur literally in every match.</summary>
+    /// <summary>The parts that every match has literally, unless it has a <c>\u</c> escape.</summary>
     private readonly byte[][] _parts;
-    private byte[] _compacted = [];
 
-    /// <param name="text">At most <see cref="RecordFilter.LengthMax"/> characters.</param>
     public TextFinder(string text)
     {
-        (_text, _binary) = (Folded(text), BinaryOf(text));
-        _compact = _text.AsSpan().ContainsAny(Punctuation) ? Compact(_text).ToArray() : null;
-        var parts = text.Split(JsonPunctuation.ToCharArray(), StringSplitOptions.TrimEntries);
-        _parts = _compact is null ? [_text] : [.. parts.OrderByDescending(part => part.Length).Take(3).Select(Folded)];
-    }
+        var bytes = Encoding.UTF8.GetBytes(text);
+        (_text, _binary) = ([Folded(bytes)], BinaryOf(text));
+        byte[][] marked = [JsonText.MarkStructure(bytes, _marked).ToArray(), JsonText.MarkStructure(bytes, _marked, true).ToArray()];
+        _fragments = [.. marked.Where(each => !each.SequenceEqual(bytes))
+            .SelectMany(each => new[] { Folded(each), Folded(JsonText.Unescape(each, _unescaped[0])) })];
+        _parts = [.. Respelled().Split(text).Select(part => Folded(Encoding.UTF8.GetBytes(part.Trim())))
+            .OrderByDescending(part => part.Length).Take(PartsMax)];
 
-    private static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
+        byte[] Folded(ReadOnlySpan<byte> each) => CaseFolding.Fold(each, _folded).ToArray();
+    }
 
     /// <summary>Parses 0x03e9, which is how the console shows binary data.</summary>
     public static byte[]? BinaryOf(string? text) =>
@@ -39,74 +42,48 @@ internal sealed class TextFinder
             ? Convert.FromHexString(text.AsSpan(2))
             : null;
 
-    /// <summary>False if no part of the bytes can match.</summary>
-    public bool MayBeIn(ReadOnlySpan<byte> bytes)
+    /// <summary>False if no part of the bytes can match. It resolves no escapes, because in a batch a record's length can look like a
+    /// backslash.</summary>
+    public bool MayBeIn(ReadOnlySpan<byte> bytes) => HasBinary(bytes) || MayHaveText(bytes);
+
+    /// <summary>Whether the bytes have the text, or the bytes that it spells in hexadecimal.</summary>
+    public bool IsIn(ReadOnlySpan<byte> bytes) => HasBinary(bytes) || IsInText(bytes);
+
+    public bool IsInText(ReadOnlySpan<byte> text) => MayHaveText(text)
+        && (HasAny(text, _text)
+            || (_fragments.Length > 0 && JsonText.IsEnclosed(text) && HasAny(JsonText.MarkStructure(text, _marked), _fragments)));
+
+    /// <summary>What JSON may spell differently without a <c>\u</c> escape, and the escapes of the text itself.</summary>
+    [GeneratedRegex("""\\(?:u\w{0,4}|.)?|[{}\[\],:"/\x00-\x1f]""")]
+    private static partial Regex Respelled();
+
+    private bool HasBinary(ReadOnlySpan<byte> bytes) => _binary is not null && bytes.IndexOf(_binary) >= 0;
+
+    private bool MayHaveText(ReadOnlySpan<byte> bytes)
     {
-        if (_binary is not null && bytes.IndexOf(_binary) >= 0) return true;
+        if (bytes.IndexOf("\\u"u8) >= 0) return true;
+        var folded = CaseFolding.Fold(bytes, _folded);
         foreach (var part in _parts)
         {
-            if (!Has(bytes, part)) return false;
+            if (folded.IndexOf(part) < 0) return false;
         }
 
         return true;
     }
 
-    public bool IsIn(ReadOnlySpan<byte> bytes) =>
-        MayBeIn(bytes) && (_compact is null || Has(bytes, _text) || Has(Compact(bytes), _compact));
-
-    private static byte[] Folded(string text)
+    /// <summary>Searches the text as it is, and then after resolving each level of escapes.</summary>
+    private bool HasAny(ReadOnlySpan<byte> text, byte[][] patterns)
     {
-        var bytes = Encoding.UTF8.GetBytes(text);
-        Fold(bytes, bytes);
-        return bytes;
-    }
-
-    /// <summary>Lowercases A to Z, and keeps all other bytes. <c>Ascii.ToLower</c> cannot be used, because it stops at the first non-ASCII
-    /// byte.</summary>
-    private static void Fold(ReadOnlySpan<byte> from, Span<byte> to)
-    {
-        const byte First = (byte)'A', Letters = 26, Small = 0x20;
-        var at = 0;
-        for (; at <= from.Length - Vector<byte>.Count; at += Vector<byte>.Count)
+        for (var level = 0; ; level++)
         {
-            var bytes = new Vector<byte>(from[at..]);
-            var isCapital = Vector.LessThan(bytes - new Vector<byte>(First), new Vector<byte>(Letters));
-            (bytes | (isCapital & new Vector<byte>(Small))).CopyTo(to[at..]);
-        }
+            var folded = CaseFolding.Fold(text, _folded);
+            foreach (var pattern in patterns)
+            {
+                if (folded.IndexOf(pattern) >= 0) return true;
+            }
 
-        for (; at < from.Length; at++)
-        {
-            to[at] = (byte)(from[at] - First) < Letters ? (byte)(from[at] | Small) : from[at];
+            if (level == _unescaped.Length || !text.Contains((byte)'\\')) return false;
+            text = JsonText.Unescape(text, _unescaped[level]);
         }
-    }
-
-    /// <summary>Searches in chunks that overlap by the length of the pattern.</summary>
-    private bool Has(ReadOnlySpan<byte> bytes, byte[] wanted)
-    {
-        while (true)
-        {
-            var piece = _folded.AsSpan(0, Math.Min(bytes.Length, FoldedBytesMax));
-            Fold(bytes[..piece.Length], piece);
-            if (piece.IndexOf(wanted) >= 0) return true;
-            if (piece.Length == bytes.Length) return false;
-            bytes = bytes[(piece.Length - wanted.Length + 1)..];
-        }
-    }
-
-    private ReadOnlySpan<byte> Compact(ReadOnlySpan<byte> bytes)
-    {
-        if (_compacted.Length < bytes.Length) _compacted = new byte[Math.Max(bytes.Length, 2 * _compacted.Length)];
-        var length = 0;
-        while (bytes.IndexOfAny(Punctuation) is >= 0 and var at)
-        {
-            var before = bytes[..at].TrimEnd(Whitespace);
-            before.CopyTo(_compacted.AsSpan(length));
-            length += before.Length;
-            _compacted[length++] = bytes[at];
-            bytes = bytes[(at + 1)..].TrimStart(Whitespace);
-        }
-
-        bytes.CopyTo(_compacted.AsSpan(length));
-        return _compacted.AsSpan(0, length + bytes.Length);
     }
 }

@@ -24,6 +24,12 @@ public sealed class DecodedSearchTests(ConsoleFixture fixture)
     [InlineData("status > 5", false)]
     [InlineData("$key >= 17 and $value.status < q", true)]
     [InlineData("$key.id = 17", false)]
+    [InlineData("lines.price = 2e1 and lines.price = 0.95e1 and lines.price > -100 and lines.price <= 9.500", true)]
+    [InlineData("lines.price = 020", false)]
+    [InlineData("lines.price < 9.4999999999999999999999999999999999 ", false)]
+    [InlineData("lines.price > 19.9999999999999999999999999999999999", true)]
+    [InlineData("$key = 17.0", false)]
+    [InlineData("$key > 0.09 and $key < 100", true)]
     public void Field_filter_compares_decoded_values(string filter, bool matches) =>
         Assert.Equal(matches, new FieldFilter(filter).Matches("17"u8, Order));
 
