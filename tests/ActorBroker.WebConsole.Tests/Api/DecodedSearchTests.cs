@@ -50,6 +50,20 @@ public sealed class DecodedSearchTests(ConsoleFixture fixture)
         Assert.Equal(matches, new TextFinder(text).IsIn(Order));
 
     [Fact]
+    public void Matching_allocates_nothing()
+    {
+        var (text, fields) = (new TextFinder("\"city\": \"MÜNCHEN\""), new FieldFilter("city ~ münchen and id > 7"));
+        var value = """{"id":12,"city":"M\u00fcnchen"}"""u8.ToArray();
+        Assert.True(text.IsIn(value) && fields.Matches(null, value));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var matches = 0;
+        for (var i = 0; i < 10_000; i++) matches += text.IsIn(value) && fields.Matches(null, value) ? 1 : 0;
+
+        Assert.Equal((10_000, 0), (matches, (GC.GetAllocatedBytesForCurrentThread() - before) / matches));
+    }
+
+    [Fact]
     public async Task Avro_records_are_shown_found_and_produced_with_their_logical_types()
     {
         const string Records = "topics/paid/partitions/3/records";

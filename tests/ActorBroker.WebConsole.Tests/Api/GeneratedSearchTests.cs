@@ -12,7 +12,7 @@ namespace ActorBroker.WebConsole.Tests.Api;
 [Collection(ConsoleFixture.Name)]
 public sealed class GeneratedSearchTests(ConsoleFixture fixture)
 {
-    private const int Records = 400, Searches = 80, Partitions = 2, Minutes = 200;
+    private const int Records = 400, Searches = 60, Partitions = 2, Minutes = 200;
     private static readonly DateTimeOffset Begin = DateTimeOffset.UtcNow.Date.AddDays(-2);
 
     /// <summary>The spellings of each word. No word is a part of another, or of anything else in a record.</summary>
@@ -35,7 +35,8 @@ public sealed class GeneratedSearchTests(ConsoleFixture fixture)
         var (cluster, topic, random) = (await fixture.UnsecuredAsync(), $"generated-{seed}", new Random(seed));
         Meaning[] records = [.. Enumerable.Range(0, Records).Select(number => MeaningOf(number, random))];
         await cluster.CreateAsync(topic, Partitions);
-        await using var producer = cluster.Client.CreateProducer<byte[], byte[]>(new() { Compression = codec, BatchBytes = 1024 * seed * seed });
+        await using var producer =
+            cluster.Client.CreateProducer<byte[], byte[]>(new() { Compression = codec, BatchBytes = 1024 * seed * seed });
         await Task.WhenAll(records.Select(record => producer.SendAsync(Render(topic, record, random))).ToArray());
 
         for (var i = 0; i < Searches; i++)

@@ -56,6 +56,31 @@ public sealed class SearchTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Old_interval_is_searched_before_the_many_newer_records_which_are_searched_too()
+    {
+        var cluster = await fixture.UnsecuredAsync();
+        await FillAsync(cluster, "old", CompressionCodec.None);
+        await cluster.SendAsync(Record("old", null, "late") with { Timestamp = Begin });
+        var query = new { until = Begin.AddSeconds(2), workBytes = 100_000 };
+
+        var (first, end) = await cluster.Api.SearchAsync("old", query);
+
+        Assert.Equal((2, "work"), (first.Length, $"{end["stop"]}"));
+        Assert.Equal([ValueOf(1), ValueOf(0), "late"], (await cluster.Api.FindAllAsync("old", query)).Values);
+    }
+
+    [Fact]
+    public async Task Count_has_no_limit_and_returns_no_records()
+    {
+        var cluster = await fixture.UnsecuredAsync();
+        await FillAsync(cluster, "counted", CompressionCodec.None);
+
+        var (records, end) = await cluster.Api.SearchAsync("counted", new { header = "fifth=2", isCount = true });
+
+        Assert.Equal((0, Count / 5, "end"), (records.Length, (int)end["progress"]!["found"]!, $"{end["stop"]}"));
+    }
+
+    [Fact]
     public async Task Aborted_and_deleted_records_are_not_found()
     {
         var cluster = await fixture.UnsecuredAsync();
