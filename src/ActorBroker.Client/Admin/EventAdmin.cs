@@ -72,6 +72,23 @@ public static class EventAdmin
         return events;
     }
 
+    /// <summary>A topic in the trash has a hidden name in the metadata, which its user neither knows nor searches for.</summary>
+    private static CausalEvent WithOwnNames(CausalEvent entry)
+    {
+        foreach (var hidden in entry.Partitions.Select(each => each.Topic).Where(TrashNames.IsHiddenName).Distinct())
+        {
+            var own = TrashNames.OwnNameOf(hidden);
+            entry = entry with
+            {
+                What = entry.What.Replace(hidden, own, StringComparison.Ordinal),
+                Cause = entry.Cause.Replace(hidden, own, StringComparison.Ordinal),
+                Partitions = [.. entry.Partitions.Select(each => each.Topic == hidden ? new TopicPartition(own, each.Partition) : each)],
+            };
+        }
+
+        return entry;
+    }
+
     private static void Take(ReadOnlySpan<byte> batches, Offset end, List<CausalEvent> events)
     {
         while (BatchView.Read(batches, int.MaxValue, out var batch) == BatchError.None && batch.BaseOffset < end)
@@ -81,7 +98,7 @@ public static class EventAdmin
             {
                 if (CausalEvent.FromJson(record.Value.Span) is { } entry)
                 {
-                    events.Add(entry);
+                    events.Add(WithOwnNames(entry));
                 }
             }
 
