@@ -51,7 +51,7 @@ internal sealed class Sample
         _image = image;
         foreach (var (node, metrics) in nodes)
         {
-            Add(node, metrics, before?.Node(node)?.Metrics, since.TotalSeconds);
+            Add(node, metrics, before, since.TotalSeconds);
         }
 
         States = states ?? new Dictionary<string, string>();
@@ -111,6 +111,11 @@ internal sealed class Sample
     public long? BytesOf(TopicImage topic) =>
         topic.Partitions.All(each => _leaders.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
 
+    /// <summary>The size of all its replicas; null unless all their nodes have reported.</summary>
+    public long? BytesOnDiskOf(TopicImage topic) => topic.Partitions.All(each => each.Replicas.All(_nodes.ContainsKey))
+        ? topic.Partitions.Sum(each => each.Replicas.Sum(node => BytesAt(new(topic.Name, each.Number), node)))
+        : null;
+
     /// <returns>The leader's metrics of the partition, or null if no leader reported them.</returns>
     public ReplicaMetrics? LeaderMetricsOf(TopicPartition partition) => _leaders.TryGetValue(partition, out var metrics) ? metrics : null;
 
@@ -136,13 +141,16 @@ internal sealed class Sample
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
 
-    private void Add(NodeId node, NodeMetrics metrics, NodeMetrics? before, double seconds)
+    /// <summary>A topic in the trash may return with its counters.</summary>
+    private bool Predates(string topic) => _image.Topic(topic) is null && !_image.HasHiddenTopic(topic);
+
+    private void Add(NodeId node, NodeMetrics metrics, Sample? before, double seconds)
     {
-        var earlier = before?.Topics.ToDictionary(topic => topic.Name);
+        var earlier = before?.Node(node)?.Metrics.Topics.ToDictionary(topic => topic.Name);
         var (total, bytes, failed) = (default(Rates), 0L, 0);
         foreach (var topic in metrics.Topics)
         {
-            var rates = earlier is null ? default : RatesBetween(earlier.GetValueOrDefault(topic.Name), topic, seconds);
+            var rates = earlier is null ? default : RatesBetween(BaselineOf(topic), topic, seconds);
             var sum = _topics.GetValueOrDefault(topic.Name);
             foreach (var replica in topic.Replicas)
             {
@@ -158,6 +166,10 @@ internal sealed class Sample
         }
 
         _nodes[node] = new NodeSample(metrics, earlier is null ? null : total, bytes, failed);
+
+        // A node reports a topic only while it has a replica, but keeps its counters. So only those of a new topic begin at 0.
+        TopicMetrics? BaselineOf(TopicMetrics topic) =>
+            earlier.GetValueOrDefault(topic.Name) ?? (before!.Predates(topic.Name) ? null : topic);
     }
 
     /// <summary>Returns 0 for a counter that has decreased, because counters reset when a node restarts or a topic is recreated.</summary>

@@ -31,17 +31,30 @@ export async function watchHealth(signal) {
   setTimeout(() => watchHealth(signal), health && !health.findings ? 2000 : badgeMs);
 }
 
-const findingItem = ({ check, subject, text, meaning, remedy, command }) => h('li',
-  shorten(text, 500), '. ', sections[check] && h('a', { href: href(path`${sections[check]}/${subject}`) }, 'Open'),
-  h('small.below', meaning),
-  h('small.below', shorten(remedy, 500), ': ', h('code', command)));
+/** The node's texts have commands in backticks. */
+export const withCode = text => text.split('`').map((part, i) => i % 2 ? h('code', part) : part);
+
+const remedyOf = ({ remedy, command }) => h('small.below',
+  withCode(shorten(remedy.charAt(0).toUpperCase() + remedy.slice(1), 500)), command && [': ', h('code', command)]);
+
+const findingItem = finding => h('li',
+  shorten(finding.text, 500), '. ',
+  sections[finding.check] && h('a', { href: href(path`${sections[finding.check]}/${finding.subject}`) }, 'Open'),
+  h('small.below', withCode(finding.meaning)),
+  remedyOf(finding));
 
 const findingItems = (findings, counts) => [...Map.groupBy(findings, each => each.check)].map(([check, alike]) => [
   alike.slice(0, perCheckMax).map(findingItem),
   alike.length > perCheckMax && h('li', muted(`and ${number(counts[check] - perCheckMax)} more of this kind: `, h('code', 'actorbroker doctor --all'))),
 ]);
 
-const faultItem = ({ text, topics, moreTopics }) => h('li', text, ' ', listed(topics.map(topicLink)), moreTopics > 0 && ` and ${number(moreTopics)} more`);
+/** A fault has its check's general remedy, until the checks have run and found the command for this case. */
+function faultItem(fault, findings) {
+  const { text, topics, moreTopics, check, node } = fault;
+  const findingOf = subject => findings?.find(each => each.check === check && each.subject === subject);
+  const finding = (topics.length ? topics : [`${node ?? ''}`]).map(findingOf).find(Boolean);
+  return h('li', text, ' ', listed(topics.map(topicLink)), moreTopics > 0 && ` and ${number(moreTopics)} more`, remedyOf(finding ?? fault));
+}
 
 export function banner(faults, { findings, counts }, totals) {
   const { problem = [], warning = [], advice = [] } = Object.groupBy(findings?.filter(each => !liveChecks.includes(each.check)) ?? [], each => each.severity);
@@ -51,7 +64,7 @@ export function banner(faults, { findings, counts }, totals) {
     : counts['not-checked'] ? ['accent', 'Some checks could not run']
     : advice.length ? ['accent', 'The cluster works, but see this advice']
     : ['ok', 'All is well'];
-  const items = [...faults.map(faultItem), ...findingItems([...problem, ...warning], counts)];
+  const items = [...faults.map(fault => faultItem(fault, findings)), ...findingItems([...problem, ...warning], counts)];
   return notice(tone,
     h('p.strong', title),
     h('p', totals, faults.length > 0 && [' · ', h('a', { href: href('why') }, 'See why')]),

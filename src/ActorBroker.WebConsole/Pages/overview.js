@@ -16,11 +16,11 @@ export const overviewPage = view => [
   ]),
 ];
 
-const totalsOf = ({ topics, partitions, internalPartitions, groups, knowsAllGroups, bytes }) => muted([
+const totalsOf = ({ topics, partitions, internalPartitions, groups, knowsAllGroups, bytes, bytesOnDisk }) => muted([
   count(topics, 'topic'),
   count(partitions + internalPartitions, 'partition') + (internalPartitions ? ` (${number(internalPartitions)} internal)` : ''),
   (knowsAllGroups ? '' : 'at least ') + count(groups, 'group'),
-  bytes == null ? 'size unknown' : `${size(bytes)} on disk`,
+  bytesOnDisk != null ? `${size(bytesOnDisk)} on disk` : bytes != null ? `${size(bytes)} without replicas` : 'size unknown',
 ].join(' · '));
 
 const lags = ({ worstLags, groups, knowsAllGroups }) => card('Worst lags', !worstLags.length
