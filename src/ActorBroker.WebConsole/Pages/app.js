@@ -2,10 +2,10 @@
 import { get, href, nameOf, queryOf, send } from './api.js';
 import { connectorsPage } from './connectors.js';
 import { deadLettersPage, deadLetterTopicsPage } from './dead-letters.js';
-import { h, replace } from './dom.js';
+import { h, replace, update } from './dom.js';
 import { field, input, valuesOf } from './forms.js';
 import { groupPage, groupsPage } from './groups.js';
-import { watchHealth } from './health.js';
+import { watchHealth, withCode } from './health.js';
 import { icon } from './icons.js';
 import { lineagePage, topicLineagePage } from './lineage.js';
 import { linksPage } from './links.js';
@@ -38,8 +38,12 @@ const sections = [
 ];
 
 const brand = () => [h('img', { src: '/console/files/icon.svg', alt: '', width: 28, height: 28 }), 'ActorBroker'];
+const retryMs = 3000;
 let session = null;
 let leaving = new AbortController();
+
+/** If the current history entry was made for a dialog: the ID of the entry below it, and the dialog, which may have been closed. */
+let layer = {};
 
 /** The context of a page. Its signal aborts everything that the page has started. */
 function viewOf(signal) {
@@ -56,7 +60,19 @@ function viewOf(signal) {
     setQuery(parameters) {
       if (signal.aborted) return;
       Object.assign(view.query, parameters);
-      history.replaceState(null, '', location.pathname + queryOf(view.query));
+      history.replaceState(history.state, '', location.pathname + queryOf(view.query));
+    },
+
+    /** Puts a parameter into the URL while the dialog is open. Unless the URL has opened the dialog, it gets an entry in the history. */
+    addDialog(element, parameter, value) {
+      if (view.query[parameter] !== value && !layer.over) {
+        const id = `${performance.timeOrigin + performance.now()}`;
+        history.replaceState({ id }, '');
+        history.pushState({ over: id }, '');
+      }
+      layer = { over: history.state?.over, element };
+      view.setQuery({ [parameter]: value });
+      element.addEventListener('close', () => layer.element?.open || view.setQuery({ [parameter]: null }));
     },
 
     /** Like setQuery, and also refreshes the page. */
@@ -81,6 +97,7 @@ const missingPage = view => [heading(view, 'No such page'), empty('Check the add
 function show(isFirst) {
   leaving.abort();
   leaving = new AbortController();
+  layer = { over: history.state?.over };
   const [part = '', ...names] = namesOfAddress();
   const section = sections.find(each => each.part === part);
   const page = (names.length ? section?.one : section?.list) ?? missingPage;
@@ -94,6 +111,18 @@ function go(address) {
   history.pushState(null, '', address);
   scrollTo(0, 0);
   show();
+}
+
+/** Back from a dialog's entry closes the dialog, and keeps the page as it is. If the dialog is closed already, it goes one step further. */
+function onHistory() {
+  const { over, element } = layer;
+  const isBelow = over && over === history.state?.id;
+  if (isBelow && element?.open) {
+    layer = {};
+    return element.close();
+  }
+  show();
+  if (isBelow) history.back();
 }
 
 function switchTheme() {
@@ -157,6 +186,14 @@ async function showLogin(why) {
   document.querySelector('button, input').focus();
 }
 
+/** A node without a majority tells which nodes it waits for. The console opens by itself once the node is ready. */
+function showNotReady(why) {
+  const text = document.querySelector('.not-ready');
+  if (text) update(text, withCode(why));
+  else showStandalone('This node is not ready', notice('error', h('p.not-ready', withCode(why))), h('p.about', 'The console opens as soon as it is.'));
+  setTimeout(start, retryMs);
+}
+
 async function start() {
   leaving.abort();
   session = null;
@@ -164,6 +201,9 @@ async function start() {
     session = await get('session');
   } catch (failure) {
     if (failure.status === 401) return showLogin(failure.message);
+
+    // A waiting node closes its port for a moment when it restarts.
+    if (failure.status === 503 || (failure.status !== 403 && document.querySelector('.not-ready'))) return showNotReady(failure.message);
     return showStandalone(failure.status === 403 ? 'Refused' : 'No response', notice('error', failure.message), button('Try again', start));
   }
   showFrame();
@@ -177,7 +217,7 @@ function onLoginNeeded() {
 }
 
 addEventListener('login-needed', () => session && onLoginNeeded());
-addEventListener('popstate', () => session && show());
+addEventListener('popstate', () => session && onHistory());
 addEventListener('click', event => {
   const address = event.target.closest('a')?.getAttribute('href');
   if (!address?.startsWith('/console/') || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;

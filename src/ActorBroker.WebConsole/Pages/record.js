@@ -34,12 +34,11 @@ export const contentOf = (topic, record) => [
     ], record.headers)),
 ];
 
-/** A dialog for the result of load(). While it is open, a URL parameter identifies it. */
+/** A dialog for the result of load(). While it is open, a URL parameter identifies it, and Back closes it. */
 export async function showByAddress(view, parameter, value, title, load, render) {
   const content = h('div.stack', h('p.loading', 'Loading …'));
   const element = dialog(view, title, content, 'large');
-  view.setQuery({ [parameter]: value });
-  element.addEventListener('close', () => view.setQuery({ [parameter]: null }));
+  view.addDialog(element, parameter, value);
   replace(content, await load().then(loaded => render(loaded, element), failure => notice('error', failure.message)));
 }
 
