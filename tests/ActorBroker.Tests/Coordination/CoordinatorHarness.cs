@@ -86,11 +86,14 @@ internal sealed class CoordinatorHarness : IDisposable
 
     private sealed class VirtualTime(IScheduler scheduler) : TimeProvider
     {
+        /// <summary>Elapsed times are computed as doubles, which would round the ticks of a date.</summary>
+        private readonly DateTimeOffset _bootedAt = scheduler.Now.AddDays(-1);
+
         public TimeSpan Step { get; set; }
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-        public override long GetTimestamp() => scheduler.Now.Ticks;
+        public override long GetTimestamp() => (scheduler.Now - _bootedAt).Ticks;
 
         public override DateTimeOffset GetUtcNow() => scheduler.Now + Step;
     }

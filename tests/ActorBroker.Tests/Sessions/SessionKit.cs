@@ -142,8 +142,11 @@ public abstract class SessionKit : TestKit
 
     private sealed class SchedulerClock(TestScheduler scheduler) : TimeProvider
     {
+        /// <summary>Elapsed times are computed as doubles, which would round the ticks of a date.</summary>
+        private readonly DateTimeOffset _bootedAt = scheduler.Now.AddDays(-1);
+
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-        public override long GetTimestamp() => scheduler.Now.Ticks;
+        public override long GetTimestamp() => (scheduler.Now - _bootedAt).Ticks;
     }
 }
