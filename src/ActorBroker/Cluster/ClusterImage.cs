@@ -84,6 +84,10 @@ internal sealed record ClusterImage(
     /// <summary>The nodes that clients can reach.</summary>
     public IEnumerable<NodeImage> OnlineNodes => Nodes.Values.Where(node => node.IsOnline).OrderBy(node => node.Id.Value);
 
+    /// <summary>The reassignments in progress from or to a node. Cost: one pass over the partitions.</summary>
+    internal IEnumerable<PartitionMove> MovesOf(NodeId node) => Topics.Values.SelectMany(topic => topic.Partitions)
+        .Select(partition => partition.Move).OfType<PartitionMove>().Where(move => move.From == node || move.To == node);
+
     /// <summary>The highest replication factor for a new partition. Offline nodes count unless drained or decommissioned, but a majority of
     /// the replicas must be online.</summary>
     public int PlaceableNodes
@@ -256,6 +260,9 @@ internal sealed record TopicImage(
     /// <summary>Above the leader epochs of the topics that had its name while it was hidden. librdkafka ignores metadata with a lower
     /// epoch than it has seen for a name.</summary>
     internal int LeaderEpochMin { get; init; }
+
+    /// <summary>It was created with the default replication factor in a small cluster, and no operator has chosen one since.</summary>
+    internal bool HasDefaultFactor { get; init; }
 
     internal bool IsHidden => Deletion is not null;
 

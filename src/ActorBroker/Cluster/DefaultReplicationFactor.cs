@@ -26,6 +26,9 @@ internal readonly record struct DefaultReplicationFactor(int? Fixed)
     /// <summary>The replication factor of a topic created now.</summary>
     public int In(ClusterImage image) => Fixed ?? (image.PlaceableNodes >= AutoMax ? AutoMax : 1);
 
+    /// <summary>Whether a larger cluster would give a topic more replicas.</summary>
+    public bool MayGrowFrom(int replicas) => Fixed is null && replicas < AutoMax;
+
     /// <summary>The cluster in which a new topic with the default factor is placed. If <c>auto</c> would give one replica only because
     /// nodes are drained, those count as usual ones: they also keep the other replicas that no node can take.</summary>
     internal ClusterImage ForNewTopics(ClusterImage image)

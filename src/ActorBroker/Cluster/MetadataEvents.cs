@@ -60,7 +60,14 @@ internal sealed record TopicCreated(
     [property: JsonPropertyName("IsInternal")] bool IsInternal,
     [property: JsonPropertyName("Replicas")] int[][] Replicas,
     [property: JsonPropertyName("Configs")] Dictionary<string, string> Configs,
-    [property: JsonPropertyName("FirstEpoch")] int FirstEpoch = 1) : IMetadataEvent;
+    [property: JsonPropertyName("FirstEpoch")] int FirstEpoch = 1) : IMetadataEvent
+{
+    /// <inheritdoc cref="TopicImage.HasDefaultFactor"/>
+    [JsonPropertyName("HasDefaultFactor")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasDefaultFactor { get; init; }
+}
 
 /// <summary>Event: a topic and its data were deleted.</summary>
 internal sealed record TopicDeleted(

@@ -132,7 +132,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         MoveCancelled cancelled =>
             WithReassignmentEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
         ReplicasGivenUp given => WithUncleanElections(given),
-        PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlacement),
+        PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlacement)
+            .WithChosenFactors(placed),
         PartitionsBalanced balanced => WithBalanced(balanced.Partitions),
         QuotaConfigured quota => WithImage(Image with
         {
@@ -152,7 +153,10 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     };
 
     public static TopicImage ImageOf(TopicCreated created) => WithAddedPartitions(
-        new TopicImage(created.TopicId, created.Name, created.IsInternal, [], created.Configs.ToImmutableDictionary(), created.FirstEpoch),
+        new TopicImage(created.TopicId, created.Name, created.IsInternal, [], created.Configs.ToImmutableDictionary(), created.FirstEpoch)
+        {
+            HasDefaultFactor = created.HasDefaultFactor,
+        },
         created.Replicas);
 
     private static UserImage ImageOf(UserConfigured user) => new(user.Name, [.. user.Credentials]);
@@ -265,6 +269,11 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             CountedOn = null,
         }).WithPlacementCompleted();
 
+    /// <summary>A replica count without nodes is a replication factor that an operator has chosen.</summary>
+    private MetadataState WithChosenFactors(PartitionsPlaced placed) => WithImage(placed.Partitions
+        .Where(each => each.Nodes is [< 0, ..]).Select(each => each.TopicId).Distinct().Select(Image.Topic).OfType<TopicImage>()
+        .Where(topic => topic.HasDefaultFactor).Aggregate(Image, (image, topic) => image.With(topic with { HasDefaultFactor = false })));
+
     private MetadataState WithReassignmentEnded(Guid topicId, int number, long move, Func<PartitionImage, PartitionImage> end) =>
         WithPartitions([move], _ => (topicId, number), (partition, ended) => partition.Move?.Number == ended ? end(partition) : null);
 
@@ -330,7 +339,10 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             topic.IsInternal,
             [.. topic.Partitions.Select(partition => partition.Replicas.Select(node => node.Value).ToArray())],
             topic.Configs.ToDictionary(),
-            topic.FirstEpoch),
+            topic.FirstEpoch)
+        {
+            HasDefaultFactor = topic.HasDefaultFactor,
+        },
         [.. topic.Partitions.Select(partition => partition.Leader.Value)],
         [.. topic.Partitions.Select(partition => partition.Epoch.Value)],
         [.. topic.Partitions.Where(partition => partition.IsReassigning).Select(partition => new StartedMove(

@@ -47,7 +47,11 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         var created = new TopicCreated(
             Settings.NewId(), command.Name, command.IsInternal, replicas, command.Configs.ToDictionary(),
-            leadership.ProposedState.DeletedEpochsEnd);
+            leadership.ProposedState.DeletedEpochsEnd)
+        {
+            HasDefaultFactor = command is { ReplicationFactor: -1, Assignment: [], IsInternal: false }
+                && Settings.DefaultReplicas.MayGrowFrom(factor) && ProposedImage.Supports(ClusterFeature.GrowingTopics),
+        };
         var topic = MetadataState.ImageOf(created);
         if (command.ValidateOnly)
         {
