@@ -216,8 +216,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var (image, self) = (_image, _settings.NodeId);
         var (metadata, directory) = (new ClusterMetadata(image, _controller), _views.Directory);
         var restoring = () => image.RestoreSourcesOn(self);
+        var hasCopies = () => image.Current.MovesOf(self).Any(move => move.To == self || move.Kind == MoveKind.Cleanup);
         var purger = Start(Props.Create(() => new PurgeRequesterActor(self, disk, metadata, directory)), "purges");
-        Start(Props.Create(() => new DiskWatchActor(disk, space, events, restoring, purger)), "disk-watch");
+        Start(Props.Create(() => new DiskWatchActor(disk, space, events, restoring, hasCopies, purger)), "disk-watch");
 
         static IActorRef Start(Props props, string name) => Context.ActorOf(props.WithDispatcher("broker.io-dispatcher"), name);
     }

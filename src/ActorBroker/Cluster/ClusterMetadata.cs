@@ -28,6 +28,9 @@ internal interface IClusterMetadata
 
     /// <summary>Whether this node's controller has stopped, because it cannot read or write the metadata.</summary>
     internal bool IsStopped => false;
+
+    /// <summary>On the metadata leader: why reassignments wait for disk space, if they do.</summary>
+    internal string? SpaceWait => null;
 }
 
 /// <summary>Holds the controller's latest image for readers on other threads.</summary>
@@ -81,6 +84,13 @@ internal sealed class PublishedImage : IDeletionDecisions
         set => Volatile.Write(ref _versions, value);
     }
 
+    /// <inheritdoc cref="IClusterMetadata.SpaceWait"/>
+    public string? SpaceWait
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public TopicFate FateOf(Guid topicId) => Current.FateOf(topicId);
 
     public string? NameOf(Guid topicId) => Current.Topic(topicId)?.OwnName ?? Current.Trash.GetValueOrDefault(topicId)?.Name;
@@ -119,6 +129,8 @@ internal sealed class ClusterMetadata(PublishedImage image, IActorRef controller
     public bool RetriesCommands => true;
 
     public bool IsStopped => image.Substitute is not null;
+
+    public string? SpaceWait => IsStopped ? null : image.SpaceWait;
 
     public int? VersionOf(NodeId node) => image.Versions.TryGetValue(node, out var version) ? version : null;
 }

@@ -267,6 +267,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _leader.Local?.OnTick();    // it would otherwise mark every other node offline
         }
 
+        _node.Published.SpaceWait = _leader.Local?.SpaceWait;
         _registration.Advance();
         if (_shutdown is null)
         {

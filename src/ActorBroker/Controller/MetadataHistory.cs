@@ -186,7 +186,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 ? $"an operator assigned the replicas to {MessageFormat.Nodes(placed)}"
                 : $"the target is {MessageFormat.Count(partition.TargetReplicaCount, "replica")}",
             { IsOnline: false } => $"node {from} has been offline for too long (broker.cluster.replace-delay)",
-            null => "internal topics follow the default replication factor",
+            null => "the topic has the default replication factor",
             _ => $"node {from} holds more replicas than node {to}",
         };
         return [OfReassignment($"the cluster began {DescribeReassignment(from, to)}", cause, name, partition, from, to)];

@@ -75,6 +75,9 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public TimeSpan Now => _now();
 
+    /// <inheritdoc cref="IClusterMetadata.SpaceWait"/>
+    public string? SpaceWait => _reassignments.SpaceWait;
+
     public bool IsResponsive(NodeId node)
     {
         foreach (var follower in _metadata.Replica.Followers)
@@ -226,7 +229,7 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void OnLoad(ReportLoad report)
     {
-        _reassignments.Load.OnReport(report);
+        _reassignments.Reports.Add(report);
         _uncleanElections.OnDamage(new NodeId(report.Node), report.Damaged ?? []);
     }
 

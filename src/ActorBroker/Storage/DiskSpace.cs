@@ -16,6 +16,8 @@ internal sealed class DiskSpace
     private long _criticalFreeBytes;
     private long _recoveryBytes;
     private long _checkBelow = Never;
+    private long _copiedBytes;
+    private bool _hasRefusedCopy;
     private Action? _check;
 
     /// <summary>Why producers are rejected, or null.</summary>
@@ -30,6 +32,15 @@ internal sealed class DiskSpace
 
     /// <summary><see cref="long.MaxValue"/> until the first measurement.</summary>
     internal long FreeBytes => Volatile.Read(ref _free);
+
+    internal DiskMarks Marks
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = DiskMarks.Unknown;
+
+    /// <summary>What the node has taken for new replicas since it started.</summary>
+    internal long CopiedBytes => Volatile.Read(ref _copiedBytes);
 
     internal bool HasPeersLowOnSpace => !Volatile.Read(ref _peersLowOnSpace).IsEmpty;
 
@@ -64,6 +75,23 @@ internal sealed class DiskSpace
         OnWritten(bytes);
         return true;
     }
+
+    /// <summary>As <see cref="TryTake"/>, for a replica that a reassignment is copying to this node.</summary>
+    /// <returns>False if they would bring the node close to purging its trash.</returns>
+    internal bool TryTakeForCopy(int bytes)
+    {
+        if (FreeBytes - bytes < Marks.Cancel)
+        {
+            Volatile.Write(ref _hasRefusedCopy, true);
+            return false;
+        }
+
+        Interlocked.Add(ref _copiedBytes, bytes);
+        return TryTake(bytes);
+    }
+
+    /// <summary>Whether the copies to this node have to be cancelled. A refusal by <see cref="TryTakeForCopy"/> counts once.</summary>
+    internal bool TakeShortageForCopies() => Interlocked.Exchange(ref _hasRefusedCopy, false) || FreeBytes < Marks.Cancel;
 
     internal void OnWritten(long bytes)
     {

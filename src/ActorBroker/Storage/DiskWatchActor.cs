@@ -24,16 +24,20 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     private readonly DiskReserve _forDeletion;
     private readonly DiskReserve _forStartup;
     private readonly Func<RestoreSources?> _restoring;
+    private readonly Func<bool> _hasCopies;
     private readonly IActorRef _purger;
     private readonly Action _checkNow;
     private bool _hasReserveFailed;
+    private bool _hadCopies;
 
     /// <param name="restoring">Returns null until the node knows the metadata.</param>
+    /// <param name="hasCopies">Whether a reassignment is copying a replica to this node, or is about to remove one from it.</param>
     /// <param name="purger">Gets <see cref="SpaceWanted"/>.</param>
     public DiskWatchActor(
-        NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events, Func<RestoreSources?> restoring, IActorRef purger)
+        NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events, Func<RestoreSources?> restoring, Func<bool> hasCopies,
+        IActorRef purger)
     {
-        (_storage, _settings, _events, _restoring, _purger) = (storage, settings, events, restoring, purger);
+        (_storage, _settings, _events, _restoring, _hasCopies, _purger) = (storage, settings, events, restoring, hasCopies, purger);
         (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
         var self = Self;
         _checkNow = () => self.Tell(new CheckTick(IsPeriodic: false), ActorRefs.NoSender);
@@ -78,11 +82,24 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 
         var threshold = _settings.MarkOf(total);
         var enough = threshold + (threshold / 4);    // hysteresis prevents flapping
-        free = EvictTrash(total, free);
-        if (free < _settings.EvictionMarkOf(total)) _purger.Tell(new SpaceWanted(_settings.EvictionMarkOf(total)));
+        var marks = _storage.Space.Marks = new DiskMarks(total, _settings.EvictionMarkOf(total));
+        if (!AwaitsCancelledCopies(isShort: free < marks.Purge) || free < threshold)
+        {
+            free = EvictTrash(total, free);
+            if (free < marks.Purge) _purger.Tell(new SpaceWanted(marks.Purge));
+        }
+
         free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
         UpdateShortage(total, free, threshold, enough);
         _storage.Space.OnMeasured(free, threshold, _checkNow);
+    }
+
+    /// <summary>The metadata leader cancels the copies to a node that is short of space, which frees it without a loss. Their files are
+    /// deleted just after their reassignments have ended, so the trash waits for one more check.</summary>
+    private bool AwaitsCancelledCopies(bool isShort)
+    {
+        (var hadCopies, _hadCopies) = (_hadCopies, isShort && _hasCopies());
+        return isShort && (hadCopies || _hadCopies);
     }
 
     /// <returns>The free bytes afterwards.</returns>

@@ -1,6 +1,5 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
-using ActorBroker.Controller.Balancing;
 using ActorBroker.Controller.Commands;
 using ActorBroker.Controller.Leaders;
 using ActorBroker.Log;
@@ -23,7 +22,7 @@ public sealed class ControllerScaleTests
     public void An_idle_leader_does_not_scan_the_partitions()
     {
         Create(new TopicCommands(_leader), "orders", Partitions);
-        var moves = new ReassignmentManager(_leader);
+        var moves = _leader.NewReassignments();
         Tick();
         Tick();
 
@@ -51,7 +50,7 @@ public sealed class ControllerScaleTests
     public void Lost_replicas_are_rebuilt_with_one_record_at_linear_cost()
     {
         var topic = _leader.GivenReplicatedTopic("orders", Partitions, 1, 2, 3);
-        var moves = new ReassignmentManager(_leader);
+        var moves = _leader.NewReassignments();
         for (var partition = 0; partition < Partitions; partition++)
         {
             moves.OnLost(new ReportReplicaLost(topic, partition, 3));

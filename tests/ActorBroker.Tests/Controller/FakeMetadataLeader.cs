@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Versions;
@@ -87,6 +89,20 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
     public static NodeRegistered Registered(int node) => new(node, 0, FolderOf(node), "localhost", 9092 + node, null, AddressOf(node));
 
     public static Guid FolderOf(int node) => new(1000 + node, 0, 0, new byte[8]);
+
+    /// <summary>A manager that has old reports of unlimited disks, also from nodes that join later.</summary>
+    public ReassignmentManager NewReassignments()
+    {
+        var (manager, now) = (new ReassignmentManager(this), Now);
+        Now = TimeSpan.Zero;
+        for (var node = 1; node <= 10; node++)
+        {
+            manager.Reports.Add(new ReportLoad(node, LoadSettings.Default.Window, IsComplete: false, [], default, [], 0, long.MaxValue));
+        }
+
+        Now = now;
+        return manager;
+    }
 
     public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null)
     {

@@ -126,7 +126,7 @@ public sealed class LoadBalancerTests
             foreach (var node in reporting)
             {
                 PartitionTraffic[] served = node == 1 ? [new(TopicId, 0, hot), new(TopicId, 3, hot)] : [];
-                _manager.Load.OnReport(new ReportLoad(node, Settings.Window, _isComplete, served, default, [], 0, long.MaxValue));
+                _manager.Reports.Add(new ReportLoad(node, Settings.Window, _isComplete, served, default, [], 0, long.MaxValue));
             }
 
             _manager.OnTick();

@@ -12,7 +12,7 @@ public sealed class ReassignmentManagerTests
     private readonly FakeMetadataLeader _leadership = new();
     private readonly ReassignmentManager _moves;
 
-    public ReassignmentManagerTests() => _moves = new ReassignmentManager(_leadership);
+    public ReassignmentManagerTests() => _moves = _leadership.NewReassignments();
 
     [Fact]
     public void Manual_reassignment_starts_immediately()
@@ -287,7 +287,7 @@ public sealed class ReassignmentManagerTests
         Move("orders", 0, 3);
         _leadership.Commit();
         _moves.Abandon();
-        var next = new ReassignmentManager(_leadership);
+        var next = _leadership.NewReassignments();
         next.OnTick();
         _leadership.Now += TimeSpan.FromMinutes(6);
 

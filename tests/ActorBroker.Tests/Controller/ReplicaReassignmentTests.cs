@@ -19,7 +19,7 @@ public sealed class ReplicaReassignmentTests
     public ReplicaReassignmentTests()
     {
         _topics = new TopicCommands(_leadership);
-        _moves = new ReassignmentManager(_leadership);
+        _moves = _leadership.NewReassignments();
     }
 
     [Theory]

@@ -18,13 +18,14 @@ internal static class Balancer
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
+    /// <param name="space">Null: every replica fits.</param>
     /// <returns>At most one reassignment per partition, and none for a partition that has one in progress.</returns>
     /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each
     /// move.</remarks>
     public static IReadOnlyList<PlannedReassignment> Plan(
-        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null)
+        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null, SpaceBudget? space = null)
     {
-        var draft = new PlanBuilder(image, movesMax, movesPerNodeMax, unfit);
+        var draft = new PlanBuilder(image, movesMax, movesPerNodeMax, unfit, space);
         if (draft.HasNothingToDo) return [];
 
         draft.CountPerTopic();
@@ -38,14 +39,19 @@ internal static class Balancer
     {
         private readonly NodeTable _nodes;
         private readonly ClusterImage _image;
+        private readonly SpaceBudget? _space;
         private readonly int[] _loads;
         private readonly int[] _movable;
         private readonly int[] _slots;
         private readonly List<TopicDistribution> _topics = [];
+
+        /// <summary>The pairs whose target has room for none of the source's partitions.</summary>
+        private readonly HashSet<(int From, int To)> _blocked = [];
         private int _movesLeft;
 
-        public PlanBuilder(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit)
+        public PlanBuilder(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit, SpaceBudget? space)
         {
+            _space = space;
             _nodes = new NodeTable(image, unfit);
             _image = image;
             _loads = _nodes.NewCounts();
@@ -62,7 +68,7 @@ internal static class Balancer
         public List<PlannedReassignment> Moves { get; } = [];
 
         public bool HasNothingToDo =>
-            _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && !FindPair(MeanLoad(), out _, out _));
+            _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && FindPair(MeanLoad()) is null);
 
         private void Count(PartitionImage partition)
         {
@@ -110,11 +116,10 @@ internal static class Balancer
                 if (!IsDrained(_nodes.Nodes[from])) continue;
                 foreach (var topic in _topics)
                 {
-                    while (_movesLeft > 0 && CanBeSource(from) && topic.Movable[from] > 0)
+                    foreach (var partition in topic.MovableOn(from).ToArray())
                     {
-                        var to = Emptiest(topic.ReplicaCounts);
-                        if (to < 0) return;
-                        Move(topic, from, to);
+                        if (_movesLeft <= 0 || !CanBeSource(from)) break;
+                        if (FindDrainTarget(topic, partition) is { } to) Move(topic, partition, from, to);
                     }
                 }
             }
@@ -123,10 +128,10 @@ internal static class Balancer
         public void Balance()
         {
             var meanLoad = MeanLoad();
-            while (_movesLeft > 0 && FindPair(meanLoad, out var from, out var to))
+            while (_movesLeft > 0 && FindPair(meanLoad) is var (from, to))
             {
-                var topic = MostUneven(from, to);
-                Move(topic, from, to);
+                if (FindMostUneven(from, to) is var (topic, partition)) Move(topic, partition, from, to);
+                else _blocked.Add((from, to));
             }
         }
 
@@ -148,52 +153,46 @@ internal static class Balancer
 
         /// <summary>The most loaded source and the least loaded target, if they differ enough. The source must be above the mean and the
         /// target below it, so that no step has to be undone later.</summary>
-        private bool FindPair(double meanLoad, out int from, out int to)
-        {
-            from = -1;
-            foreach (var index in _nodes.Online)
-            {
-                if (CanBeSource(index) && (from < 0 || _loads[index] > _loads[from])) from = index;
-            }
+        private (int From, int To)? FindPair(double meanLoad) => (
+            from source in _nodes.Online
+            where CanBeSource(source) && _loads[source] > meanLoad
+            orderby _loads[source] descending
+            from target in _nodes.Targets.Where(index => _slots[index] > 0 && _loads[index] < meanLoad).OrderBy(index => _loads[index])
+            where _loads[source] - _loads[target] > Math.Max(1, ImbalanceTolerance * meanLoad) && !_blocked.Contains((source, target))
+            select ((int, int)?)(source, target)).FirstOrDefault();
 
-            to = Emptiest(null);
-            return from >= 0 && to >= 0 && _loads[from] > meanLoad && _loads[to] < meanLoad
-                && _loads[from] - _loads[to] > Math.Max(1, ImbalanceTolerance * meanLoad);
+        /// <summary>Among the target nodes that have room and can take one more reassignment, returns the one with the fewest replicas of
+        /// the topic, and in a tie the fewest overall.</summary>
+        private int? FindDrainTarget(TopicDistribution topic, PartitionImage partition)
+        {
+            var targets = Array.ConvertAll(_nodes.Targets, index => _nodes.Nodes[index].Id);
+            return (_space?.WithRoom(topic.Id, partition, targets) ?? targets).Select(_nodes.IndexOf).Where(index => _slots[index] > 0)
+                .OrderBy(index => (topic.ReplicaCounts[index], _loads[index])).Cast<int?>().FirstOrDefault();
         }
 
-        /// <summary>Among the target nodes that can take one more reassignment, returns the one with the fewest replicas of the topic, and
-        /// in a tie the fewest overall. Returns −1 if there is none.</summary>
-        private int Emptiest(int[]? inTopic)
+        /// <summary>A partition that fits on the target, of the topic whose counts on the two nodes differ most.</summary>
+        private (TopicDistribution Topic, PartitionImage Partition)? FindMostUneven(int from, int to)
         {
-            var best = -1;
-            foreach (var index in _nodes.Targets)
-            {
-                if (_slots[index] <= 0) continue;
-                if (best < 0 || Rank(index).CompareTo(Rank(best)) < 0) best = index;
-            }
-
-            return best;
-
-            (int, int) Rank(int index) => (inTopic?[index] ?? 0, _loads[index]);
-        }
-
-        private TopicDistribution MostUneven(int from, int to)
-        {
-            TopicDistribution? best = null;
+            (TopicDistribution Topic, PartitionImage Partition)? best = null;
             foreach (var topic in _topics)
             {
-                if (topic.Movable[from] > 0 && (best is null || topic.Difference(from, to) > best.Difference(from, to))) best = topic;
+                if (topic.Difference(from, to) <= best?.Topic.Difference(from, to)) continue;
+                if (topic.MovableOn(from).FirstOrDefault(each => Fits(topic, each)) is { } partition) best = (topic, partition);
             }
 
-            Check.That(best is not null);
             return best;
+
+            bool Fits(TopicDistribution topic, PartitionImage partition) =>
+                _space?.FitsToBalance(topic.Id, partition, _nodes.Nodes[to].Id) != false;
         }
 
-        private void Move(TopicDistribution topic, int from, int to)
+        private void Move(TopicDistribution topic, PartitionImage partition, int from, int to)
         {
             Check.That(from != to && _slots[from] > 0 && _slots[to] > 0);
-            var number = topic.TakeNext(from, to);
-            Moves.Add(new PlannedReassignment(new TopicPartition(topic.Name, number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
+            topic.Take(partition, from, to);
+            _space?.Take(topic.Id, partition, _nodes.Nodes[to].Id);
+            Moves.Add(
+                new PlannedReassignment(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
             _movesLeft--;
             _slots[from]--;
             _slots[to]--;
@@ -206,44 +205,40 @@ internal static class Balancer
     /// <summary>The distribution of one topic over the nodes.</summary>
     private sealed class TopicDistribution
     {
-        private readonly NodeTable _nodes;
         private readonly TopicImage _topic;
-        private readonly int[] _next;
+        private readonly List<PartitionImage>?[] _movable;
 
         public TopicDistribution(NodeTable nodes, TopicImage topic)
         {
-            _nodes = nodes;
             _topic = topic;
             ReplicaCounts = nodes.NewCounts();
-            Movable = nodes.NewCounts();
-            _next = nodes.NewCounts();
+            _movable = new List<PartitionImage>?[nodes.Nodes.Length];
             foreach (var partition in topic.Partitions)
             {
                 nodes.CountReplicas(partition, ReplicaCounts);
                 var index = IndexIfMovable(nodes, partition);
-                if (index >= 0) Movable[index]++;
+                if (index >= 0) (_movable[index] ??= []).Add(partition);
             }
         }
+
+        public Guid Id => _topic.Id;
 
         public string Name => _topic.Name;
 
         public int[] ReplicaCounts { get; }
 
-        /// <summary>Movable partitions that are not in the plan yet.</summary>
-        public int[] Movable { get; }
+        /// <summary>The node's movable partitions that are not in the plan yet.</summary>
+        public IReadOnlyList<PartitionImage> MovableOn(int index) => (IReadOnlyList<PartitionImage>?)_movable[index] ?? [];
 
         public int Difference(int from, int to) => ReplicaCounts[from] - ReplicaCounts[to];
 
-        /// <summary>Takes the next movable partition from the source node, and counts it on the target node.</summary>
-        /// <returns>The partition's number.</returns>
-        public int TakeNext(int from, int to)
+        /// <summary>Takes a movable partition from the source node, and counts it on the target node.</summary>
+        public void Take(PartitionImage partition, int from, int to)
         {
-            Check.That(Movable[from] > 0);
-            while (IndexIfMovable(_nodes, _topic.Partitions[_next[from]]) != from) _next[from]++;
-            Movable[from]--;
+            var wasMovable = _movable[from]?.Remove(partition) == true;
+            Check.That(wasMovable);
             ReplicaCounts[from]--;
             ReplicaCounts[to]++;
-            return _topic.Partitions[_next[from]++].Number;
         }
     }
 

@@ -16,6 +16,9 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
 {
     private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A node can stay too small for good, so a plan that waits for space or reports is repeated less often.</summary>
+    private static readonly TimeSpan ReplanInterval = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<long, TimeSpan> _started = [];
     private readonly Dictionary<TopicPartition, TimeSpan> _backoffUntil = [];
     private readonly HashSet<long> _ending = [];
@@ -25,14 +28,24 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     private TimeSpan _nextPlan;
     private int _finished;
     private string _nodesSeen = "";
-    private readonly HashSet<ReportReplicaLost> _lostReplicas = [];
+    private List<SpaceWait> _planWaits = [];
+
+    /// <summary>When a plan that lacked disk space or reports is repeated, although its inputs are the same.</summary>
+    private TimeSpan _idleUntil;
 
     /// <summary>The inputs of the last plan, if it found nothing to do.</summary>
     private PlanInputs? _lastIdleInputs;
     private ImmutableDictionary<string, TopicImage>? _scannedTopics;
-    private (Guid TopicId, int Partition, PartitionMove Move)[] _inProgress = [];
+    private (Guid TopicId, PartitionImage Partition, PartitionMove Move)[] _inProgress = [];
 
-    public LoadBalancer Load => field ??= new LoadBalancer(leadership, IsInBackoff);
+    public NodeReports Reports { get; } = new(leadership);
+
+    public LoadBalancer Load => field ??= new LoadBalancer(leadership, Reports, IsInBackoff);
+
+    /// <inheritdoc cref="IClusterMetadata.SpaceWait"/>
+    public string? SpaceWait { get; private set; }
+
+    private ReplicaRebuilder Rebuilder => field ??= new ReplicaRebuilder(leadership, NewBudget);
 
     /// <summary>Stores manual placements. They take priority over automatic reassignments, and last until an operator changes
     /// them.</summary>
@@ -40,9 +53,10 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     {
         var refusals = ImmutableArray.CreateBuilder<MoveRefusal?>(command.Targets.Length);
         List<PlacedPartition> placed = [];
+        var space = NewBudget();
         foreach (var target in command.Targets)
         {
-            refusals.Add(TryAddTarget(target, validateReplicas, placed));
+            refusals.Add(TryAddTarget(target, validateReplicas, space, placed));
         }
 
         var reply = new MovesPlanned(command.Id, refusals.ToImmutable());
@@ -73,6 +87,7 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             return;
         }
 
+        Reports.OfDisk(inProgress.To)?.ArrivedBytes += new SpaceBudget(Reports).BytesOf(move.TopicId, partition);
         leadership.Propose([move], isCommitted =>
         {
             _ending.Remove(move.Number);
@@ -91,16 +106,16 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         });
     }
 
-    /// <summary>Rebuilds the node's replica as a new Raft member that replaces the lost one.</summary>
-    public void OnLost(ReportReplicaLost lost) => _lostReplicas.Add(lost);
+    public void OnLost(ReportReplicaLost lost) => Rebuilder.OnLost(lost);
 
     public void OnTick()
     {
-        RebuildLostReplicas();
+        Rebuilder.OnTick();
         CheckReassignments();
         if (leadership.Now >= _nextPlan)
         {
             Plan();
+            DescribeSpaceWaits();
             if (_lastIdleInputs is { IsSteady: true })
             {
                 Load.OnIdle();
@@ -118,30 +133,40 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         _nodesSeen = "";
     }
 
-    /// <summary>Starts all rebuilds in one metadata record, because a node that has lost its disk reports thousands of replicas.</summary>
-    private void RebuildLostReplicas()
+    /// <summary>While replicas are being copied, the space is counted generously, and the cluster is not stuck.</summary>
+    private void DescribeSpaceWaits()
     {
-        var number = leadership.ProposedState.MoveNumbersEnd;
-        StartedMove[] moves = [.. _lostReplicas
-            .Where(lost => Find(lost.TopicId, lost.Partition) is { Move: null, Replicas: { Length: > 1 } replicas }
-                && replicas.Contains(new NodeId(lost.Node)))
-            .DistinctBy(lost => (lost.TopicId, lost.Partition))
-            .Select(lost => new StartedMove(lost.TopicId, lost.Partition, number++, lost.Node, lost.Node))];
-        _lostReplicas.Clear();
-        foreach (var move in moves)
+        var text = InProgress().Length > 0 ? null : Balancing.SpaceWait.Describe([.. _planWaits, .. Rebuilder.Waits]);
+        if (text is not null && SpaceWait is null) leadership.Log.Warning("{0}. Free disk space, or add a node", text);
+        SpaceWait = text;
+    }
+
+    private SpaceBudget NewBudget()
+    {
+        var space = new SpaceBudget(Reports);
+        foreach (var (topicId, partition, move) in InProgress().Where(each => each.Move.HasTarget))
         {
-            var topic = leadership.ProposedState.Image.Topic(move.TopicId)!.Name;
-            leadership.Log.Info("Node {0} lost its replica of {1}-{2}; rebuilding it", move.To, topic, move.Partition);
+            space.Take(topicId, partition, move.To);
         }
 
-        if (moves.Length > 0)
+        return space;
+    }
+
+    private (Guid TopicId, PartitionImage Partition, PartitionMove Move)[] InProgress()
+    {
+        if (leadership.ProposedState.Image.Topics is var topics && _scannedTopics != topics)
         {
-            leadership.Propose([new MovesStarted(moves)]);
+            _scannedTopics = topics;
+            _inProgress = [.. topics.Values.SelectMany(
+                topic => topic.Partitions.Where(partition => partition.IsReassigning),
+                (topic, partition) => (topic.Id, partition, partition.Move!))];
         }
+
+        return _inProgress;
     }
 
     private MoveRefusal? TryAddTarget(
-        PartitionTarget target, Func<ImmutableArray<NodeId>, string?> validateReplicas, List<PlacedPartition> placed)
+        PartitionTarget target, Func<ImmutableArray<NodeId>, string?> validateReplicas, SpaceBudget space, List<PlacedPartition> placed)
     {
         var name = target.Partition;
         if (leadership.ProposedState.Image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)
@@ -170,6 +195,11 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             return new MoveRefusal(ControllerError.InvalidAssignment, $"{name}: {wrong}");
         }
 
+        if (FindFullNode(topic.Id, partition, target.Replicas, space) is { } wait)
+        {
+            return new MoveRefusal(ControllerError.InvalidAssignment, $"{name} {wait}: free disk space there, or choose another node.");
+        }
+
         var replicas = ResizePlacement(partition, target.Replicas);
         if (partition.Move is { } other && !IsPartOf(other, replicas))
         {
@@ -179,6 +209,14 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         _backoffUntil.Remove(name);
         placed.Add(new PlacedPartition(topic.Id, partition.Number, replicas[0].Value, [.. replicas.Select(node => node.Value)]));
         return null;
+    }
+
+    /// <summary>Each partition is checked alone, because others of the same command may leave the node. A step starts only when it fits.
+    /// </summary>
+    private static SpaceWait? FindFullNode(Guid topicId, PartitionImage partition, ImmutableArray<NodeId> wanted, SpaceBudget space)
+    {
+        NodeId[] adding = [.. wanted.Where(node => node != NodeId.None && !partition.Involves(node))];
+        return space.FindWait(topicId, partition, adding, copies: adding.Length);
     }
 
     /// <summary>When the replica count of a manually placed partition changes, its first replicas keep their nodes, with priority for
@@ -224,22 +262,23 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
         var inputs = new PlanInputs(
             image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsPresumedLost), _backoffUntil.Keys.Count(IsInBackoff),
             UnfitNodes: string.Join(' ', unfit));
-        if (inputs == _lastIdleInputs)
+        if (inputs == _lastIdleInputs && leadership.Now < _idleUntil)
         {
             return;
         }
 
         _lastIdleInputs = inputs;
+        var (space, defaultReplicas) = (NewBudget(), leadership.Settings.DefaultReplicas.In(image));
         var planner = new ReplicaPlanner(
-            image, settings, node => MustLeave(image, node), IsInBackoff, leadership.Settings.DefaultReplicas.In(image), isSteady, unfit);
+            image, settings, node => MustLeave(image, node), IsInBackoff, defaultReplicas, isSteady, unfit, space);
         var planned = planner.Plan();
-        if (planned.Count == 0 && !planner.HasInternalPartitionsToGrow
+        if (planned.Count == 0 && !planner.HasPartitionsToGrow
             && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
         {
-            planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit).Where(MayStart));
+            planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit, space).Where(MayStart));
             if (planned.Count == 0 && isSteady)
             {
-                planned.AddRange(ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit).Where(MayStart));
+                planned.AddRange(ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax, unfit, space).Where(MayStart));
                 if (planned.Count == 0)
                 {
                     BalanceLeaders(image);
@@ -247,6 +286,8 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
             }
         }
 
+        _planWaits = space.Waits;
+        _idleUntil = space.HasRefused ? leadership.Now + ReplanInterval : TimeSpan.MaxValue;
         if (planned.Count == 0)
         {
             return;
@@ -321,27 +362,25 @@ internal sealed class ReassignmentManager(IMetadataLeader leadership)
     {
         var image = leadership.ProposedState.Image;
         CheckNodes(image);
-        if (_scannedTopics != image.Topics)
-        {
-            _scannedTopics = image.Topics;
-            _inProgress = [.. image.Topics.Values.SelectMany(
-                topic => topic.Partitions.Where(partition => partition.IsReassigning),
-                (topic, partition) => (topic.Id, partition.Number, partition.Move!))];
-        }
-
         var (present, timeout) = (new HashSet<long>(), leadership.Settings.Cluster.MoveTimeout);
-        foreach (var (topicId, partition, move) in _inProgress)
+        foreach (var (topicId, partition, move) in InProgress())
         {
             present.Add(move.Number);
             _started.TryAdd(move.Number, leadership.Now);
+            var target = Reports.OfDisk(move.To);
+            var progressedAt = target?.CopiedAt > _started[move.Number] ? target.CopiedAt : _started[move.Number];
             if (move.HasTarget && !image.IsOnline(move.To))
             {
-                Cancel(topicId, partition, move, $"node {move.To} is offline");
+                Cancel(topicId, partition.Number, move, $"node {move.To} is offline");
             }
-            else if (leadership.Now - _started[move.Number] > timeout)
+            else if (target is { Load.IsShortForCopies: true })
             {
-                var reason = $"it took longer than {timeout} (broker.cluster.reassignment-timeout)";
-                Cancel(topicId, partition, move, reason, LogLevel.WarningLevel);
+                Cancel(topicId, partition.Number, move, $"node {move.To} is running short of disk space");
+            }
+            else if (leadership.Now - progressedAt > timeout)
+            {
+                var reason = $"it made no progress for {timeout} (broker.cluster.reassignment-timeout)";
+                Cancel(topicId, partition.Number, move, reason, LogLevel.WarningLevel);
             }
         }
 

@@ -11,6 +11,7 @@ internal sealed class ReplicaBalancer
 {
     private readonly ClusterImage _image;
     private readonly NodeTable _nodes;
+    private readonly SpaceBudget? _space;
     private readonly int[] _loads;
     private readonly int[] _slots;
     private readonly double _toleratedImbalance;
@@ -18,9 +19,9 @@ internal sealed class ReplicaBalancer
     private readonly bool _lacksRacks;
     private int _movesLeft;
 
-    private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit)
+    private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit, SpaceBudget? space)
     {
-        (_image, _nodes, _movesLeft) = (image, new NodeTable(image, unfit), movesMax);
+        (_image, _nodes, _movesLeft, _space) = (image, new NodeTable(image, unfit), movesMax, space);
         _loads = _nodes.NewCounts();
         _slots = _nodes.NewCounts();
         Array.Fill(_slots, movesPerNodeMax);
@@ -43,10 +44,11 @@ internal sealed class ReplicaBalancer
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
+    /// <param name="space">Null: every replica fits.</param>
     /// <remarks>Cost: one pass over the partitions, and a second if the load is uneven or a partition could span more racks.</remarks>
     public static IReadOnlyList<Balancer.PlannedReassignment> Plan(
-        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null) =>
-        new ReplicaBalancer(image, movesMax, movesPerNodeMax, unfit).Plan();
+        ClusterImage image, int movesMax, int movesPerNodeMax, IReadOnlySet<NodeId>? unfit = null, SpaceBudget? space = null) =>
+        new ReplicaBalancer(image, movesMax, movesPerNodeMax, unfit, space).Plan();
 
     private bool IsEven => _nodes.Online.Length == 0
         || _nodes.Online.Max(nodeIndex => _loads[nodeIndex]) - _nodes.Online.Min(nodeIndex => _loads[nodeIndex]) <= _toleratedImbalance;
@@ -72,8 +74,9 @@ internal sealed class ReplicaBalancer
             foreach (var partition in topic.Partitions)
             {
                 if (partition is { MayBeBalanced: true, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
-                    && (FindMissingRack(partition) ?? FindBalancingMove(partition, inTopic)) is var (from, to))
+                    && (FindMissingRack(topic, partition) ?? FindBalancingMove(topic, partition, inTopic)) is var (from, to))
                 {
+                    _space?.Take(topic.Id, partition, _nodes.Nodes[to].Id);
                     moves.Add(
                         new Balancer.PlannedReassignment(
                             new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
@@ -108,7 +111,7 @@ internal sealed class ReplicaBalancer
     }
 
     /// <summary>Moves one of two replicas that share a rack, as they do after a rack was offline, to a rack that has none.</summary>
-    private (int From, int To)? FindMissingRack(PartitionImage partition)
+    private (int From, int To)? FindMissingRack(TopicImage topic, PartitionImage partition)
     {
         if (!LacksRack(partition) || !partition.Replicas.All(_image.IsOnline))
         {
@@ -117,7 +120,8 @@ internal sealed class ReplicaBalancer
 
         var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.IndexOf)
             .MaxBy(nodeIndex => _loads[nodeIndex]);
-        var inOtherRacks = Array.FindAll(_nodes.Targets, nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0);
+        var inOtherRacks = Array.FindAll(
+            _nodes.Targets, nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0 && Fits(topic, partition, nodeIndex));
         if (inOtherRacks is [])
         {
             return null;
@@ -143,7 +147,7 @@ internal sealed class ReplicaBalancer
     private string? RackOf(NodeId node) => _image.Nodes.GetValueOrDefault(node)?.Rack;
 
     /// <summary>Prefers moving a follower, which needs no leader change, and then the nodes whose loads differ most.</summary>
-    private (int From, int To)? FindBalancingMove(PartitionImage partition, int[] inTopic)
+    private (int From, int To)? FindBalancingMove(TopicImage topic, PartitionImage partition, int[] inTopic)
     {
         if (partition.CountedOn is not null)
         {
@@ -165,7 +169,7 @@ internal sealed class ReplicaBalancer
                 var rank = (IsFollower: replica != partition.Leader, Difference: _loads[from] - _loads[to]);
                 if (rank.Difference > _toleratedImbalance && rank.CompareTo(bestRank) > 0 && _slots[to] > 0 && inTopic[from] > inTopic[to]
                     && !partition.Replicas.Contains(_nodes.Nodes[to].Id)
-                    && KeepsRacksApart(partition, from, to))
+                    && KeepsRacksApart(partition, from, to) && Fits(topic, partition, to))
                 {
                     (best, bestRank) = ((from, to), rank);
                 }
@@ -174,6 +178,9 @@ internal sealed class ReplicaBalancer
 
         return best;
     }
+
+    private bool Fits(TopicImage topic, PartitionImage partition, int to) =>
+        _space?.FitsToBalance(topic.Id, partition, _nodes.Nodes[to].Id) != false;
 
     private bool KeepsRacksApart(PartitionImage partition, int from, int to) =>
         _nodes.Nodes[from].Rack == _nodes.Nodes[to].Rack || IndexOfRack(partition, _nodes.Nodes[to].Rack) < 0;

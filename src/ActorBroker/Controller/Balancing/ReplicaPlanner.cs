@@ -5,17 +5,17 @@ using ActorBroker.Security.Access;
 namespace ActorBroker.Controller.Balancing;
 
 /// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions
-/// off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves the partitions
+/// off drained or lost nodes, and grows topics to the default replication factor. The <see cref="Balancer"/> moves the partitions
 /// that have only one replica off drained nodes.</summary>
 /// <param name="mustLeave">Whether a node must lose its replicas of replicated partitions.</param>
 /// <param name="isInBackoff">Whether a partition must not start a reassignment now.</param>
-/// <param name="internalReplicas">The target replication factor of internal topics.</param>
-/// <param name="mayStartGrowing">Whether single-replica internal partitions may start to grow. One that has started always
+/// <param name="defaultReplicas">The target replication factor of the topics that follow the default.</param>
+/// <param name="mayStartGrowing">Whether their single-replica partitions may start to grow. One that has started always
 /// continues, because two replicas are less available than one.</param>
 /// <param name="unfit">See <see cref="NodeTable.Targets"/>.</param>
 internal sealed class ReplicaPlanner(
-    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isInBackoff, int internalReplicas,
-    bool mayStartGrowing, IReadOnlySet<NodeId> unfit)
+    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isInBackoff, int defaultReplicas,
+    bool mayStartGrowing, IReadOnlySet<NodeId> unfit, SpaceBudget space)
 {
     private readonly HashSet<NodeId> _leaving = [.. image.Nodes.Keys.Where(node => mustLeave(node))];
     private readonly Dictionary<NodeId, int> _reassignmentsByNode = [];
@@ -23,9 +23,13 @@ internal sealed class ReplicaPlanner(
     private readonly List<Balancer.PlannedReassignment> _automaticMoves = [];
     private readonly NodeTable _nodes = new(image, unfit);
     private int[]? _loads;
+    private int _growing;
 
-    /// <summary>Some internal partitions still need more replicas. Rebalancing waits until they have them.</summary>
-    public bool HasInternalPartitionsToGrow { get; private set; }
+    /// <summary>The further replicas of the partitions that have begun to grow.</summary>
+    private long _owedBytes;
+
+    /// <summary>Some partitions still need more replicas, and there is room for them. Rebalancing waits until they have them.</summary>
+    public bool HasPartitionsToGrow => _growing > 0;
 
     /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit;
     /// automatic ones also obey the per-node limit.</returns>
@@ -40,7 +44,7 @@ internal sealed class ReplicaPlanner(
         {
             if (partition.Move is { } move)
             {
-                HasInternalPartitionsToGrow |= IsInternal(topic) && move.Kind == MoveKind.Add;
+                if (FollowsDefault(topic) && move.Kind == MoveKind.Add) CountGrowing(topic, partition, partition.Replicas.Length + 1);
                 if (partition.HasMajority(image.IsOnline))
                 {
                     freeSlots--;    // reassignments without a majority may wait indefinitely, and take no slot
@@ -50,8 +54,8 @@ internal sealed class ReplicaPlanner(
             }
             else
             {
-                HasInternalPartitionsToGrow |= NeedsMoreReplicas(topic, partition);
-                isDue |= HasInternalPartitionsToGrow || Reassignment.Of(image, partition) is not null;
+                if (NeedsMoreReplicas(topic, partition)) CountGrowing(topic, partition, partition.Replicas.Length);
+                isDue |= HasPartitionsToGrow || Reassignment.Of(image, partition) is not null;
             }
         }
 
@@ -85,7 +89,7 @@ internal sealed class ReplicaPlanner(
                 return;
             }
 
-            if (Step(partition, reassignment) is var (from, to))
+            if (Step(topic, partition, reassignment) is var (from, to))
             {
                 _manualMoves.Add(new Balancer.PlannedReassignment(name, from, to));
                 return;
@@ -99,44 +103,59 @@ internal sealed class ReplicaPlanner(
 
         if (NeedsMoreReplicas(topic, partition))
         {
-            Add(partition, name);
+            Add(topic, partition, name);
         }
         else if (partition.Replicas.Length > 1 && _leaving.Count > 0)
         {
-            Leave(partition, name);
+            Leave(topic, partition, name);
         }
     }
 
-    private static bool IsInternal(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
+    /// <summary>These topics grow automatically, because an operator who adds nodes would overlook them.</summary>
+    private static bool FollowsDefault(TopicImage topic) =>
+        topic is { IsInternal: true } or { HasDefaultFactor: true, IsHidden: false } || ReservedNames.Has(ResourceKind.Topic, topic.Name);
 
-    /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
     private bool NeedsMoreReplicas(TopicImage topic, PartitionImage partition) =>
-        IsInternal(topic) && partition.Placement == PlacementKind.Automatic && partition.Replicas.Length < internalReplicas
+        FollowsDefault(topic) && partition.Placement == PlacementKind.Automatic && partition.Replicas.Length < defaultReplicas
         && (mayStartGrowing || partition.Replicas.Length > 1);
 
-    private void Add(PartitionImage partition, TopicPartition name)
+    private void CountGrowing(TopicImage topic, PartitionImage partition, int replicas)
     {
-        if (HasRoom(partition.Leader) && Choose(partition, NodeId.None, HasRoom) is { } place)
+        _growing++;
+        _owedBytes += replicas > 1 && replicas < defaultReplicas ? space.BytesOf(topic.Id, partition) : 0;
+    }
+
+    /// <summary>A single replica begins to grow only if all further ones fit, so that no partition is left with two.</summary>
+    private void Add(TopicImage topic, PartitionImage partition, TopicPartition name)
+    {
+        var (copies, reserved) = partition.Replicas.Length == 1 ? (defaultReplicas - 1, _owedBytes) : (1, 0);
+        var eligible = EligibleNodes(partition, _nodes.Online);
+        if (eligible.Length > 0 && space.WithRoom(topic.Id, partition, eligible, copies, reserved) is [])
+        {
+            _growing--;
+        }
+        else if (HasSlot(partition.Leader) && Choose(topic, partition, NodeId.None, HasSlot) is { } place)
         {
             _automaticMoves.Add(new Balancer.PlannedReassignment(name, NodeId.None, place));
             Count(partition.Leader);
             Count(place);
+            _owedBytes += copies > 1 ? space.BytesOf(topic.Id, partition) : 0;
         }
     }
 
     /// <summary>Moves one replica off a node that must be emptied.</summary>
-    private void Leave(PartitionImage partition, TopicPartition name)
+    private void Leave(TopicImage topic, PartitionImage partition, TopicPartition name)
     {
         foreach (var replica in partition.Replicas)
         {
-            if (!_leaving.Contains(replica) || !HasRoom(replica))
+            if (!_leaving.Contains(replica) || !HasSlot(replica))
             {
                 continue;
             }
 
-            var place = Choose(partition, replica, HasRoom);
+            var place = Choose(topic, partition, replica, HasSlot);
 
-            if (place is not null || (image.Nodes[replica].IsDecommissioned && !HasEligibleNode(partition)))
+            if (place is not null || (image.Nodes[replica].IsDecommissioned && EligibleNodes(partition, _nodes.Online) is []))
             {
                 _automaticMoves.Add(new Balancer.PlannedReassignment(name, replica, place ?? NodeId.None));
                 Count(replica);
@@ -146,19 +165,22 @@ internal sealed class ReplicaPlanner(
         }
     }
 
-    /// <summary>Whether any node could take another replica, ignoring the concurrency limits.</summary>
-    private bool HasEligibleNode(PartitionImage partition) => _nodes.Online.Any(place => IsEligible(partition, place));
-
-    private bool IsEligible(PartitionImage partition, int place) =>
-        _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node);
+    /// <summary>Those of the nodes that could take another replica, ignoring disk space and the concurrency limits.</summary>
+    private NodeId[] EligibleNodes(PartitionImage partition, int[] places) =>
+        [.. places.Select(place => _nodes.Nodes[place].Id).Where(node => !partition.Replicas.Contains(node) && !_leaving.Contains(node))];
 
     /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>
-    private (NodeId From, NodeId To)? Step(PartitionImage partition, Reassignment remaining)
+    private (NodeId From, NodeId To)? Step(TopicImage topic, PartitionImage partition, Reassignment remaining)
     {
         var to = remaining.Adding.Count > 0 ? remaining.Adding[0] : NodeId.None;
-        if (remaining.Adding.Count == 0 && remaining.Missing > 0)
+        if (to != NodeId.None)
         {
-            to = Choose(partition, NodeId.None, _ => true) ?? NodeId.None;
+            if (space.WithRoom(topic.Id, partition, [to]) is []) return null;
+            space.Take(topic.Id, partition, to);
+        }
+        else if (remaining.Missing > 0)
+        {
+            to = Choose(topic, partition, NodeId.None, _ => true) ?? NodeId.None;
         }
 
         var isGrowing = to != NodeId.None && partition.Replicas.Length < partition.TargetReplicaCount;
@@ -170,17 +192,17 @@ internal sealed class ReplicaPlanner(
     private bool IsNeededForMajority(PartitionImage partition, NodeId replica) => image.IsInSync(partition, replica)
         && partition.Replicas.Count(node => node != replica && image.IsInSync(partition, node)) <= (partition.Replicas.Length - 1) / 2;
 
-    /// <summary>The node for one more replica: a fit one where there is one, then on another rack than the others, then with the fewest
-    /// replicas.</summary>
+    /// <summary>The node for one more replica: one that has room for it, and is fit if any is, then on another rack than the others,
+    /// then with the fewest replicas.</summary>
     /// <param name="leaving">The replica that it replaces.</param>
-    private NodeId? Choose(PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
+    private NodeId? Choose(TopicImage topic, PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
     {
         var loads = _loads ??= Loads();
         var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack)
             .ToHashSet();
         var (best, hasFreeRack) = (-1, false);
-        var places = _nodes.Targets.Any(place => IsEligible(partition, place)) ? _nodes.Targets : _nodes.Online;
-        foreach (var place in places.Where(place => IsEligible(partition, place)))
+        var eligible = EligibleNodes(partition, _nodes.Targets) is [_, ..] fit ? fit : EligibleNodes(partition, _nodes.Online);
+        foreach (var place in space.WithRoom(topic.Id, partition, eligible).Select(_nodes.IndexOf))
         {
             hasFreeRack |= !Rank(place).SharesRack;
             if (mayTake(_nodes.Nodes[place].Id) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
@@ -196,6 +218,7 @@ internal sealed class ReplicaPlanner(
         }
 
         loads[best]++;
+        space.Take(topic.Id, partition, _nodes.Nodes[best].Id);
         return _nodes.Nodes[best].Id;
 
         (bool SharesRack, int Load) Rank(int place) => (racks.Contains(_nodes.Nodes[place].Rack), loads[place]);
@@ -212,7 +235,7 @@ internal sealed class ReplicaPlanner(
         return loads;
     }
 
-    private bool HasRoom(NodeId node) => _reassignmentsByNode.GetValueOrDefault(node) < limits.MovesPerNodeMax;
+    private bool HasSlot(NodeId node) => _reassignmentsByNode.GetValueOrDefault(node) < limits.MovesPerNodeMax;
 
     private void Count(NodeId node) => _reassignmentsByNode[node] = _reassignmentsByNode.GetValueOrDefault(node) + 1;
 }

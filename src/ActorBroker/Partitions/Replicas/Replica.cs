@@ -282,7 +282,7 @@ internal sealed class Replica : IReplicatedLogHost
     public bool TryReceive(ReplicaEnvelope received)
     {
         if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None
-            || (received.Records is { } records && !PartitionContext.Storage.Space.TryTake(records.Length))
+            || (received.Records is { } records && !TryTakeSpace(records.Length))
             || !Tier.TryAccept(received, Raft.Epoch))
         {
             received.Records?.Dispose();    // the sender retries
@@ -319,6 +319,11 @@ internal sealed class Replica : IReplicatedLogHost
 
         return true;
     }
+
+    /// <summary>A reassignment's target is only a copy until it votes. From then on, commits may depend on it.</summary>
+    private bool TryTakeSpace(int bytes) => Assignment.Move?.To == PartitionContext.Node && !Raft.Membership.IsVoter(Raft.Self)
+        ? PartitionContext.Storage.Space.TryTakeForCopy(bytes)
+        : PartitionContext.Storage.Space.TryTake(bytes);
 
     /// <summary>Gives Raft one input. The argument avoids a closure.</summary>
     public void StepRaft<T>(T argument, Action<ReplicatedLog, T> input)

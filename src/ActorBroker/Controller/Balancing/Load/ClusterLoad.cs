@@ -101,10 +101,11 @@ internal sealed class NodeLoad(NodeImage image, ReportLoad report)
 
     public bool MayReceive => CanLead && !report.HasBrokenLinks;
 
-    public long FreeBytes => report.FreeBytes;
+    /// <summary>The free bytes that balancing may use.</summary>
+    public long RoomBytes => report.FreeBytes - report.Marks.Balance;
 
-    /// <summary>The largest size that a replica can have without being listed in the report.</summary>
-    public long UnlistedBytesMax { get; } = report.Largest.Length < ReportLoad.PartitionsMax ? 0 : report.Largest.Min(each => each.Bytes);
+    /// <inheritdoc cref="ReportLoad.UnlistedBytesMax"/>
+    public long UnlistedBytesMax { get; } = report.UnlistedBytesMax;
 
     /// <summary>The listed partitions of which it has a replica.</summary>
     public List<PartitionLoad> Held { get; } = [];

@@ -5,16 +5,11 @@ using Akka.Event;
 
 namespace ActorBroker.Controller.Balancing.Load;
 
-/// <summary>Collects the nodes' load reports on the metadata leader, and starts the steps of <see cref="LoadPlanner"/>.</summary>
-/// <remarks>Owner: <see cref="ReassignmentManager"/>, for one term, so a new leader starts without reports.</remarks>
+/// <summary>Starts the steps of <see cref="LoadPlanner"/> on the metadata leader.</summary>
+/// <remarks>Owner: <see cref="ReassignmentManager"/>, for one term.</remarks>
 /// <param name="isInBackoff">Whether a partition must not start a reassignment now.</param>
-internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPartition> isInBackoff)
+internal sealed class LoadBalancer(IMetadataLeader leadership, NodeReports reports, Predicate<TopicPartition> isInBackoff)
 {
-    /// <summary>A report is stale when this many have been missed.</summary>
-    private const int MissedReportsMax = 3;
-
-    private readonly Dictionary<NodeId, (ReportLoad Report, TimeSpan At)> _reports = [];
-
     /// <summary>A previous leader may just have moved partitions, so the first plan waits like any later one.</summary>
     private TimeSpan _nextPlan = leadership.Now + leadership.Settings.Cluster.Load.Window;
     private LoadKind? _unfinished;
@@ -25,9 +20,7 @@ internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPa
 
     private ClusterImage Image => leadership.ProposedState.Image;
 
-    private ReportLoad[] Reports => [.. Image.Nodes.Keys.Select(node => _reports[node].Report)];
-
-    public void OnReport(ReportLoad report) => _reports[new NodeId(report.Node)] = (report, leadership.Now);
+    private ReportLoad[] Reports => [.. Image.Nodes.Keys.Select(node => reports.Of(node)!.Load)];
 
     /// <summary>Call it while automatic balancing is allowed and the other planners have nothing to do.</summary>
     public void OnIdle()
@@ -144,6 +137,6 @@ internal sealed class LoadBalancer(IMetadataLeader leadership, Predicate<TopicPa
             : $"{MessageFormat.Count(_moving, "reassignment")} must finish first: see `actorbroker cluster describe`";
     }
 
-    private bool HasFreshReport(NodeId node) => _reports.TryGetValue(node, out var latest)
-        && leadership.Now - latest.At <= latest.Report.Window / LoadSettings.Samples * (MissedReportsMax + 0.5);
+    private bool HasFreshReport(NodeId node) =>
+        reports.Of(node) is { } latest && leadership.Now - latest.At <= (Settings with { Window = latest.Load.Window }).ReportAgeMax;
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Controller.Balancing.Load;
 
@@ -24,6 +25,22 @@ internal sealed record ReportLoad(
     /// <summary>The node ranks worse than a drained one, so it gives up its leaderships.</summary>
     [JsonPropertyName("HasDiskProblem")]
     public bool HasDiskProblem { get; init; }
+
+    /// <summary>Unknown from a node of the previous release.</summary>
+    [JsonPropertyName("Marks")]
+    public DiskMarks Marks { get; init; } = DiskMarks.Unknown;
+
+    /// <summary>The reassignments that copy replicas to the node have to be cancelled.</summary>
+    [JsonPropertyName("IsShortForCopies")]
+    public bool IsShortForCopies { get; init; }
+
+    /// <inheritdoc cref="DiskSpace.CopiedBytes"/>
+    [JsonPropertyName("CopiedBytes")]
+    public long CopiedBytes { get; init; }
+
+    /// <summary>The largest size that a replica can have without being listed.</summary>
+    [JsonIgnore]
+    public long UnlistedBytesMax => Largest.Length < PartitionsMax ? 0 : Largest.Min(each => each.Bytes);
 
     [JsonPropertyName("HasBrokenLinks")]
     public bool HasBrokenLinks { get; init; }

@@ -179,12 +179,12 @@ internal sealed class LoadPlanner
         }
     }
 
-    /// <summary>A copy may use half of the target's free space, and must not overload it with the other kind of load.</summary>
+    /// <summary>A copy may use half of the target's room, and must not overload it with the other kind of load.</summary>
     private bool HasRoom(LoadScale scale, PartitionLoad partition, NodeLoad target, bool leads)
     {
         var other = scale == _traffic ? _disk : _traffic;
         var added = other == _disk || leads ? other.Of(partition) : 0;
-        return target.IncomingBytes + partition.DiskBytes <= target.FreeBytes / 2
+        return target.IncomingBytes + ReplicaSpace.Of(partition.DiskBytes) <= target.RoomBytes / 2
             && (added == 0 || other.Of(target) + added <= other.Limit);
     }
 

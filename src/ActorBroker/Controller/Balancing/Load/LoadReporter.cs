@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
+using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Ranking;
@@ -13,10 +14,17 @@ internal sealed class LoadReporter
     /// <summary>The replicas' sizes are read for every report. With many replicas, one report is skipped per this many.</summary>
     private const int ReplicasPerScan = 10_000;
 
+    private static readonly TimeSpan FirstRepeat = TimeSpan.FromMilliseconds(500);
+
     private readonly ControllerContext _context;
     private readonly LeaderTracker _leader;
     private readonly TrafficHistory _history = new();
     private TimeSpan _sampledAt;
+    private TimeSpan _reportedAt;
+    private (NodeId Leader, int Nodes) _reportedTo;
+
+    /// <summary>Reassignments wait for reports. So after a change, extra ones follow at doubling delays, in case one is lost.</summary>
+    private TimeSpan _extraDelay;
     private ReplicaSize[] _largest = [];
     private long _otherDiskBytes;
     private int _scansToSkip;
@@ -31,17 +39,26 @@ internal sealed class LoadReporter
 
     public void OnTick()
     {
-        var now = _context.Now;
-        if (now - _sampledAt < _context.Settings.Cluster.Load.Interval)
+        var (now, published, interval) = (_context.Now, _context.Node.Published, _context.Settings.Cluster.Load.Interval);
+        var isSampled = now - _sampledAt >= interval;
+        if (isSampled)
         {
-            return;
+            _history.Add(Counters.Take(), now - _sampledAt);
+            _sampledAt = now;
         }
 
-        _history.Add(Counters.Take(), now - _sampledAt);
-        _sampledAt = now;
-        if (_context.Node.Published.Current is { Nodes.Count: > 1 })
+        if (_reportedTo != (published.Leader, published.Current.Nodes.Count))
         {
-            _leader.Send(Report());
+            (_reportedTo, _extraDelay) = ((published.Leader, published.Current.Nodes.Count), TimeSpan.Zero);
+        }
+
+        var isShort = _context.Node.Storage.Space.TakeShortageForCopies() && HasCopies(published.Current);
+        var isExtraDue = _extraDelay < interval && now - _reportedAt >= _extraDelay;
+        if (published.Current.Nodes.Count > 1 && (isSampled || isShort || isExtraDue))
+        {
+            _leader.Send(Report() with { IsShortForCopies = isShort });
+            _reportedAt = now;
+            _extraDelay = isShort || _extraDelay == TimeSpan.Zero ? FirstRepeat : 2 * (_extraDelay < interval ? _extraDelay : interval);
         }
     }
 
@@ -57,9 +74,13 @@ internal sealed class LoadReporter
             else if (change is MoveFinished finished)
             {
                 TransferIfMoved(image, finished.TopicId, finished.Partition);
+                var isOwn = image.Topic(finished.TopicId)?.Partition(finished.Partition)?.Involves(_context.Id) == true;
+                _extraDelay = isOwn ? FirstRepeat : _extraDelay;
             }
         }
     }
+
+    private bool HasCopies(ClusterImage image) => image.MovesOf(_context.Id).Any(move => move.To == _context.Id);
 
     private void TransferIfMoved(ClusterImage image, Guid topicId, int number)
     {
@@ -86,6 +107,8 @@ internal sealed class LoadReporter
             _context.Id.Value, _context.Settings.Cluster.Load.Window, _history.IsComplete, served, other, _largest, _otherDiskBytes,
             storage.Space.FreeBytes)
         {
+            Marks = storage.Space.Marks,
+            CopiedBytes = storage.Space.CopiedBytes,
             HasDiskProblem = !storage.Ranks.Own.IsFit,
             HasBrokenLinks = _context.Node.Peers is { BrokenLinks.Count: > 0 },
             Damaged = storage.Damage.Open is { Count: > 0 } open

@@ -12,6 +12,9 @@ internal sealed record LoadSettings(TimeSpan Window, long TrafficMin, long DiskM
 
     public TimeSpan Interval => Window / Samples;
 
+    /// <summary>A report is stale when three later ones have been missed.</summary>
+    public TimeSpan ReportAgeMax => Interval * 3.5;
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static LoadSettings Read(SettingsReader at) => new(
         at.Duration("balance-window", TimeSpan.FromSeconds(6), TimeSpan.FromDays(1)),

@@ -43,6 +43,7 @@ internal sealed class NodeMetricsOperation(PendingRequest request) : ScatterGath
         AddNotices(node);
         AddCertificateNotice(node);
         AddMetadataNotice(node);
+        AddSpaceNotice(node);
         AddTopics(node);
         AddCommittedOffsets(node);
         if (node.Storage.Speed.Hang is { } hang)
@@ -99,6 +100,11 @@ internal sealed class NodeMetricsOperation(PendingRequest request) : ScatterGath
             var text = $"node {node.Node} cannot read or write its metadata in {node.Storage.MetadataFolder}";
             _metrics.Notices.Add(new() { Kind = HungDiskNames.ErrorNotice, Subject = node.Node.ToString(), Text = text });
         }
+    }
+
+    private void AddSpaceNotice(NodeServices node)
+    {
+        if (node.Metadata.SpaceWait is { } text) _metrics.Notices.Add(new() { Kind = DiskNames.NoRoom, Subject = "", Text = text });
     }
 
     private void AddTopics(NodeServices node)
