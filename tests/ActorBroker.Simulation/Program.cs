@@ -40,6 +40,7 @@ internal static class Program
         ["hot-partitions"] = (seed, nodes, trace) => new HotPartitions(seed, Math.Max(nodes, 12), trace, TimeSpan.FromMinutes(2)),
         ["hot-partitions-short"] = (seed, nodes, trace) => new HotPartitions(seed, Math.Max(nodes, 12), trace, TimeSpan.FromSeconds(24)),
         ["uneven-disks"] = (seed, nodes, trace) => new UnevenDisks(seed, Math.Max(nodes, 6), trace),
+        ["small-disks"] = (seed, _, trace) => new SmallDisks(seed, trace),
         ["slow-disks"] = (seed, nodes, trace) => new SlowDisks(seed, nodes, trace),
         ["hung-disks"] = (seed, nodes, trace) => new HungDisks(seed, nodes, trace),
         ["mixed-ranks"] = (seed, nodes, trace) => new MixedRanks(seed, nodes, trace),

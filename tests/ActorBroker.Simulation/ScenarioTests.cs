@@ -11,6 +11,10 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Gate)]
     public Task The_hot_path_has_gained_nothing() => A_scenario_keeps_its_invariants("hot-path", seeds: 1);
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Gate)]
+    public Task No_move_harms_a_small_disk() => A_scenario_keeps_its_invariants("small-disks", seeds: 1);
+
     [Theory]
     [InlineData("stale-markers", 2)]
     [InlineData("lost-records", 3)]
@@ -50,6 +54,7 @@ public sealed class ScenarioTests(ITestOutputHelper output)
     [InlineData("damaged-metadata", 2)]
     [InlineData("damaged-metadata --nodes 1", 1)]
     [InlineData("full-disks", 2)]
+    [InlineData("small-disks --seed 2", 6)]
     [InlineData("slow-disks", 2)]
     [InlineData("hung-disks", 4)]
     [InlineData("mixed-ranks", 1)]

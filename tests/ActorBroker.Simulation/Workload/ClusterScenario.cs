@@ -103,7 +103,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
             }
         }
         while (!Nodes.Take(InitialNodes).All(node => IsComplete(node.Metadata))
-            || (await Client.Admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) < Math.Min(Nodes.Length, 3));
+            || (await Client.Admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) < Math.Min(InitialNodes, 3));
 
         bool IsComplete(PublishedImage seen) => seen.Leader != NodeId.None && seen.Current.OnlineNodes.Count() == InitialNodes;
     }
