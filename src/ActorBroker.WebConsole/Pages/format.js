@@ -41,6 +41,8 @@ export function moment(time, withMs = false) {
   return `${day(at)} ${clock(at)}${withMs ? `.${padded(at.getMilliseconds(), 3)}` : ''}`;
 }
 
+export const zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** URLs hold times in UTC, so that they can be shared across time zones. Form fields hold local times. */
 export const toField = time => time && !isNaN(new Date(time)) ? `${day(time)}T${clock(time)}` : '';
 export const fromField = text => text ? new Date(text).toISOString() : null;

@@ -39,7 +39,7 @@ export function groupPage(view, name) {
     live(view, () => get(path`groups/${name}`, view.query, view.signal), data => {
       const { group, may } = data;
       update(actions,
-        may.includes('delete') && button('Delete', () => remove(view, name), 'risky'),
+        may.includes('delete') && button('Delete', () => remove(view, name, data), 'risky'),
         h('a.button', { href: href('why', { group: name }) }, 'History'),
         may.includes('read') && button('Reset offsets', () => resetOffsets(view, group), 'primary'));
       return [
@@ -76,11 +76,14 @@ const members = data => card('Members', !data.memberCount ? empty('The group has
   { title: 'Partitions', style: 'grow', cell: member => member.partitionCount > 12 ? count(member.partitionCount, 'partition') : member.partitions.join(', ') || none },
 ], data.members));
 
-const remove = (view, name) => actionDialog(view, {
+const remove = (view, name, { group, partitions }) => actionDialog(view, {
   title: 'Delete the group',
   verb: 'Delete permanently',
   isDangerous: true,
-  content: h('p', 'This deletes its committed offsets. Its consumers will start as a new group.'),
+  content: [
+    h('p', `This deletes its offsets in ${count(partitions.total, 'partition')} of ${count(group.topicCount, 'topic')}, which no trash keeps.`),
+    h('p', 'Its consumers will start as a new group, and read records again or skip them.', group.unread > 0 && ` It has ${count(group.unread, 'unread record')}.`),
+  ],
   async act() {
     await send('DELETE', path`groups/${name}`);
     view.go(href('groups'));

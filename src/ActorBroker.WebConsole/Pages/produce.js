@@ -78,4 +78,18 @@ export async function produce(view, topic, like) {
       && notice('warning', `Consumers that expect the schema of ${subject.subject} may fail on this record.`)));
   form.querySelectorAll('select').forEach(each => each.addEventListener('change', warn));
   warn();
+  if (like) keepPartitionWithKey(form.elements, like.partition);
+}
+
+/** The original's partition is right only for its key. A partition that the user has typed stays. */
+function keepPartitionWithKey({ key, keyEncoding, partition }, original) {
+  const keyNow = () => key.value && `${keyEncoding.value} ${key.value}`;
+  const originalKey = keyNow();
+  let isTyped = false;
+  partition.addEventListener('input', () => { isTyped = true; });
+  for (const control of [key, keyEncoding]) {
+    control.addEventListener('input', () => {
+      if (!isTyped) partition.value = keyNow() === originalKey ? original : '';
+    });
+  }
 }

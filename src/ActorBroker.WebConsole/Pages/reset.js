@@ -1,7 +1,7 @@
 // Resets a group's offsets: a preview first, and then exactly the previewed offsets.
 import { get, path, send } from './api.js';
-import { h, replace } from './dom.js';
-import { count, fromField, number, numberOrNull } from './format.js';
+import { h } from './dom.js';
+import { count, fromField, number, numberOrNull, zone } from './format.js';
 import { actionDialog, field, input, row, select } from './forms.js';
 import { empty, notice, table } from './widgets.js';
 
@@ -12,7 +12,13 @@ const effectOf = ({ from, to }) => from == null ? 'begins there'
   : to > from ? `skips ${number(to - from)}`
   : 'stays';
 
+function totalsOf(steps) {
+  const total = distance => count(steps.reduce((sum, step) => sum + (step.from == null ? 0 : Math.max(0, distance(step))), 0), 'record');
+  return `The group will read ${total(step => step.from - step.to)} again, and skip ${total(step => step.to - step.from)}.`;
+}
+
 const planView = plan => [
+  plan.steps.some(step => step.from != null) && h('p.strong', totalsOf(plan.steps)),
   !plan.steps.length ? empty('Nothing would change.') : table('What the reset would do', [
     { title: 'Partition', cell: step => step.partition },
     { title: 'Current offset', style: 'number', cell: step => number(step.from) },
@@ -35,12 +41,12 @@ async function topicField(view, group) {
 export async function resetOffsets(view, group) {
   const topic = await topicField(view, group);
   if (view.signal.aborted) return;
-  const shown = h('div.stack', { 'aria-live': 'polite' });
-  const time = field('Time', input('time', { type: 'datetime-local', step: 1 }));
-  const amount = field('Number', input('number', { type: 'number' }));
-  let plan = null, edits = 0;
+  const time = field('Time', input('time', { type: 'datetime-local', step: 1, required: true }), `In your time zone, ${zone()}.`);
+  const amount = field('Number', input('number', { type: 'number', required: true }));
+  const routeOf = values => path`groups/${group.name}/offsets/${values.topic}`;
+  let plan;
 
-  const { form, submit } = actionDialog(view, {
+  const { form } = actionDialog(view, {
     title: 'Reset offsets',
     verb: 'Preview',
     style: 'large',
@@ -48,33 +54,24 @@ export async function resetOffsets(view, group) {
       row(
         topic,
         field('Partition', input('partition', { type: 'number', min: 0, placeholder: 'all' }))),
-      row(field('Reset to', select('to', targets)), time, amount),
-      shown,
+      row(field('Reset to', select('to', targets, null, { onchange: showTarget })), time, amount),
     ],
-    async act(values) {
-      const route = path`groups/${group.name}/offsets/${values.topic}`;
-      if (plan) {
-        await send('PUT', route, Object.fromEntries(plan.steps.map(step => [step.partition, step.to])));
-        return `Offsets of ${count(plan.steps.length, 'partition')} are reset.`;
-      }
-
-      const before = edits;
+    async review(values) {
       const request = { to: values.to, time: fromField(values.time), number: numberOrNull(values.number), partition: numberOrNull(values.partition) };
-      const planned = await send('POST', `${route}/plan`, request);
-      if (before === edits) show(planned);
+      plan = await send('POST', `${routeOf(values)}/plan`, request);
+      return { content: planView(plan), verb: plan.steps.length > 0 && !plan.members && 'Reset offsets' };
+    },
+    async act(values) {
+      await send('PUT', routeOf(values), Object.fromEntries(plan.steps.map(step => [step.partition, step.to])));
+      return `Offsets of ${count(plan.steps.length, 'partition')} are reset.`;
     },
   });
 
-  /** A plan is valid only until a field changes. */
-  function show(planned) {
-    plan = planned?.steps.length && !planned.members ? planned : null;
-    replace(shown, planned && planView(planned));
-    replace(submit, plan ? 'Reset offsets' : 'Preview');
-    submit.className = plan ? 'danger' : 'primary';
-    time.hidden = form.elements.to.value !== 'time';
-    amount.hidden = !['offset', 'shift'].includes(form.elements.to.value);
+  /** A hidden field is disabled too. Otherwise an invalid value in it would block the form, with no message. */
+  function showTarget() {
+    time.hidden = form.elements.time.disabled = form.elements.to.value !== 'time';
+    amount.hidden = form.elements.number.disabled = !['offset', 'shift'].includes(form.elements.to.value);
   }
 
-  form.addEventListener('input', () => { edits++; show(null); });
-  show(null);
+  showTarget();
 }

@@ -119,5 +119,5 @@ export function live(view, load, render, everyMs = 2000) {
 export function toast(text) {
   const note = h('div.toast', icon('ok'), text);
   document.querySelector('.toasts').replaceChildren(note);
-  setTimeout(() => { note.hidden = true; }, 5000);
+  setTimeout(() => { note.hidden = true; }, Math.max(5000, 100 * text.length));
 }
