@@ -48,6 +48,11 @@ public sealed record DeadLetter(
     /// <summary>Whether it is a source's input, such as a line of a file, and so comes from no topic.</summary>
     internal bool IsInputOfSource => this is { Origin: not null, Source: null, Group: null };
 
+    /// <summary>The topic to which it can return, if any. A writer of dead letters can forge the origin, so a user must confirm it, and
+    /// it is never an internal topic.</summary>
+    internal string? ReturnTopic =>
+        Source?.Topic is { } topic && topic != Topic && !InternalNames.HasPrefix(topic) ? topic : null;
+
     /// <summary>Whether it has the headers that the broker adds for a share group.</summary>
     internal bool IsOfShareGroup { get; init; }
 

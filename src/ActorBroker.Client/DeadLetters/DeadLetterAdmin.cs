@@ -49,7 +49,7 @@ public static class DeadLetterAdmin
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, [EnumeratorCancellation] CancellationToken ct = default)
     {
         var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
-        await foreach (var page in PagesAsync(admin, described, filter ?? new DeadLetterFilter(), ct).ConfigureAwait(false))
+        await foreach (var page in PagesAsync(admin, described, filter ?? new DeadLetterFilter(), marks: null, ct).ConfigureAwait(false))
         {
             foreach (var (letter, _) in page.Where(each => each.Fits)) yield return letter;
         }
@@ -86,8 +86,8 @@ public static class DeadLetterAdmin
         return [.. reasons.Values.OrderByDescending(reason => reason.Count).ThenBy(reason => reason.Reason, StringComparer.Ordinal)];
     }
 
-    /// <summary>Replays the existing dead letters and marks them as replayed; they stay in their topic. Repeating an interrupted call
-    /// resumes it, and may replay the last few dead letters twice.</summary>
+    /// <summary>Replays the existing dead letters and marks them as replayed; they stay in their topic. Repeating a cancelled or refused
+    /// call resumes it, and sends nothing twice.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
     /// <param name="to">The target topic, all of whose consumers receive the records. Default: <see cref="ReplayTopicOf"/>, with the
     /// attempts reset. A share group's dead letters return to the topics that they came from, unless other groups read those too.</param>
@@ -95,25 +95,16 @@ public static class DeadLetterAdmin
     /// <returns>How many were replayed.</returns>
     /// <exception cref="ArgumentException">The target is the dead-letter topic itself, or none is given and there is no
     /// default.</exception>
+    /// <exception cref="BrokerException">Another replay of these dead letters is running, in any process. Or the last one was killed, and
+    /// may have sent some without marking them; the next call sends those again.</exception>
     public static async Task<long> ReplayDeadLettersAsync(
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, string? to = null, IProgress<long>? progress = null,
-        CancellationToken ct = default)
-    {
-        var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
-        var replay = await DeadLetterReplay.BeginAsync(admin, described, to, ct).ConfigureAwait(false);
-        var count = 0L;
-        await foreach (var page in PagesAsync(admin, described, filter ?? new DeadLetterFilter(), ct).ConfigureAwait(false))
-        {
-            await replay.SendAsync(page, ct).ConfigureAwait(false);
-            count += page.Count(each => each.Fits);
-            progress?.Report(count);
-        }
+        CancellationToken ct = default) =>
+        (await admin.ReplaySomeAsync(topic, filter ?? new DeadLetterFilter(), to, long.MaxValue, progress, ct).ConfigureAwait(false)).Count;
 
-        return count;
-    }
-
-    /// <summary>Replays the given dead letter, even if it was replayed before. The caller may pass a modified copy, such as <c>letter with
-    /// { Value = corrected }</c>; the stored dead letter stays unchanged.</summary>
+    /// <summary>Replays the given dead letter. The caller may pass a modified copy, such as <c>letter with { Value = corrected }</c>; the
+    /// stored dead letter stays unchanged. One that was replayed before is refused, unless its <see cref="DeadLetter.IsReplayed"/> shows
+    /// that the caller knows that.</summary>
     /// <inheritdoc cref="ReplayDeadLettersAsync" path="/param[@name='to']|/exception"/>
     public static async Task ReplayDeadLetterAsync(
         this BrokerAdmin admin, DeadLetter letter, string? to = null, CancellationToken ct = default)
@@ -121,8 +112,51 @@ public static class DeadLetterAdmin
         ArgumentNullException.ThrowIfNull(letter);
         var replay = await DeadLetterReplay.BeginAsync(
             admin, await DescribeAsync(admin, letter.Topic, ct).ConfigureAwait(false), to, ct).ConfigureAwait(false);
+        await using var claim = replay.Claim.ConfigureAwait(false);
+        if ((await replay.Claim.TakeAsync(letter.Id, ct).ConfigureAwait(false)).Has(letter.Id) && !letter.IsReplayed)
+        {
+            throw new BrokerException(SessionError.InvalidRequest,
+                $"Dead letter {letter.Id} of {letter.Topic} has been replayed since it was read. To send it once more, read it again.");
+        }
+
         await replay.SendAsync([(letter, true)], ct).ConfigureAwait(false);
     }
+
+    /// <summary>As <see cref="ReplayDeadLettersAsync"/>, but sends no more than a user has confirmed.</summary>
+    /// <returns>How many were replayed, and the last of them if the limit was reached.</returns>
+    internal static async Task<(long Count, DeadLetterId? StoppedAt)> ReplaySomeAsync(
+        this BrokerAdmin admin, string topic, DeadLetterFilter filter, string? to, long limit, IProgress<long>? progress,
+        CancellationToken ct)
+    {
+        var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
+        var replay = await DeadLetterReplay.BeginAsync(admin, described, to, ct).ConfigureAwait(false);
+        await using var claim = replay.Claim.ConfigureAwait(false);
+        var marks = await replay.Claim.TakeAsync(only: null, ct).ConfigureAwait(false);
+        await foreach (var page in PagesAsync(admin, described, filter, marks, ct).ConfigureAwait(false))
+        {
+            var left = limit - replay.Count;
+            (DeadLetter Letter, bool Fits)[] allowed = [.. page.TakeWhile(each => left > 0 && (!each.Fits || --left >= 0))];
+            try
+            {
+                await replay.SendAsync(allowed, ct).ConfigureAwait(false);
+            }
+            finally
+            {
+                progress?.Report(replay.Count);    // also a part of a page
+            }
+
+            if (replay.Count == limit) return (limit, allowed.LastOrDefault().Letter?.Id);
+        }
+
+        return (replay.Count, null);
+    }
+
+    /// <summary>Counts the first matching dead letters by <see cref="DeadLetter.ReturnTopic"/>, most frequent first.</summary>
+    internal static async Task<DeadLetterOrigin[]> DeadLetterOriginsAsync(
+        this BrokerAdmin admin, string topic, DeadLetterFilter filter, int countedMax, CancellationToken ct) =>
+        await admin.ReadDeadLettersAsync(topic, filter, ct).Take(countedMax).CountBy(letter => letter.ReturnTopic ?? "")
+            .OrderByDescending(each => each.Value).ThenBy(each => each.Key, StringComparer.Ordinal)
+            .Select(each => new DeadLetterOrigin(each.Key.Length > 0 ? each.Key : null, each.Value)).ToArrayAsync(ct).ConfigureAwait(false);
 
     /// <summary>The truncated reason by which dead letters are counted and filtered.</summary>
     internal static string CountedReasonOf(DeadLetter letter) =>
@@ -153,7 +187,7 @@ public static class DeadLetterAdmin
         var (open, replayed) = (0, 0);
         try
         {
-            await foreach (var page in PagesAsync(admin, topic, new DeadLetterFilter(), ct).ConfigureAwait(false))
+            await foreach (var page in PagesAsync(admin, topic, new DeadLetterFilter(), marks: null, ct).ConfigureAwait(false))
             {
                 if (open + replayed >= CountedMax) return new DeadLetterTopic(topic.Name, open, replayed, HasMore: true);
                 open += page.Count(each => each.Fits);
@@ -169,14 +203,14 @@ public static class DeadLetterAdmin
     }
 
     /// <summary>Yields runs of consecutive dead letters of a partition, each with whether it matches the filter.</summary>
+    /// <param name="marks">Null: they are read when the first dead letter needs them.</param>
     private static async IAsyncEnumerable<IReadOnlyList<(DeadLetter Letter, bool Fits)>> PagesAsync(
-        BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, [EnumeratorCancellation] CancellationToken ct)
+        BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, ReplayMarks? marks, [EnumeratorCancellation] CancellationToken ct)
     {
         TopicPartition[] partitions = [.. topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))];
         var ends = await admin.OffsetsAsync(
             partitions, OffsetSpec.CommittedEnd, ct: ct).ConfigureAwait(false);
         var ids = filter.Ids?.ToHashSet();
-        ReplayMarks? marks = null;
         foreach (var partition in partitions)
         {
             var (from, end) = RangeOf(filter, partition.Partition, ends[partition].Offset);

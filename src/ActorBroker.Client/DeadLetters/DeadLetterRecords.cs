@@ -43,7 +43,11 @@ public sealed record DeadLetterFilter
     /// <summary>Also those that were replayed.</summary>
     public bool WithReplayed { get; init; }
 
+    /// <summary>Only those with this <see cref="DeadLetter.ReturnTopic"/>.</summary>
+    internal string? ReturnTopic { get; init; }
+
     internal bool Matches(DeadLetter letter) => (WithReplayed || !letter.IsReplayed)
+        && (ReturnTopic is null || ReturnTopic == letter.ReturnTopic)
         && (Reason is null || (letter.Reason ?? "").Contains(Reason, StringComparison.OrdinalIgnoreCase))
         && (CountedAs is null || CountedAs == DeadLetterAdmin.CountedReasonOf(letter))
         && (ReasonMatches is null || ReasonMatches(DeadLetterAdmin.CountedReasonOf(letter)))
@@ -61,3 +65,7 @@ public sealed record DeadLetterTopic(string Name, int Count, int Replayed, bool 
 /// <param name="Reason">Empty for those without one.</param>
 /// <param name="Last">When the latest of them failed.</param>
 public sealed record DeadLetterReason(string Reason, int Count, DateTimeOffset? Last);
+
+/// <summary>The dead letters that came from one topic.</summary>
+/// <param name="Topic">Null for those that have no topic to return to.</param>
+internal sealed record DeadLetterOrigin(string? Topic, int Count);

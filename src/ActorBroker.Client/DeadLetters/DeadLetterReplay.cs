@@ -5,11 +5,18 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Client.DeadLetters;
 
 /// <summary>Writes dead letters to the target topic, and only then marks them as replayed (see <c>ReplayMarks</c>), so a marked one has
-/// always been written.</summary>
+/// always been written. A <see cref="ReplayClaim"/> keeps other replays from sending the same ones.</summary>
 /// <param name="common">The target of all dead letters; null if each returns to its own topic.</param>
-internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription? common, RecordAppender appender)
+internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription? common, ProducerIdentity producer)
 {
     private readonly ShareReplayTargets _origins = new(admin, letters.Name);
+    private readonly RecordAppender _appender = new(admin, producer);
+
+    /// <summary>The caller takes it before it sends, and disposes of it.</summary>
+    public ReplayClaim Claim { get; } = new(admin, letters, producer);
+
+    /// <summary>How many were sent, also after an exception.</summary>
+    public long Count { get; private set; }
 
     /// <exception cref="ArgumentException">There is no topic to replay to.</exception>
     public static async Task<DeadLetterReplay> BeginAsync(BrokerAdmin admin, TopicDescription letters, string? to, CancellationToken ct)
@@ -30,31 +37,68 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
 
         var target = to is null ? null : await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
         await admin.EnsureTopicAsync(ReplayMarks.TopicFor(letters.Name), ct).ConfigureAwait(false);
-        return new DeadLetterReplay(
-            admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
+        return new DeadLetterReplay(admin, letters, target, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false));
     }
 
+    /// <summary>If it is cancelled or a target refuses a batch, exactly the dead letters that have arrived are marked.</summary>
     /// <param name="page">Consecutive dead letters of a partition. The matching ones are sent.</param>
     public async Task SendAsync(IReadOnlyList<(DeadLetter Letter, bool Fits)> page, CancellationToken ct)
     {
         var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var places = new Dictionary<DeadLetterId, (TopicPartition Partition, long Index)>();
+        await Claim.KeepAsync().ConfigureAwait(false);
         foreach (var (letter, _) in page.Where(each => each.Fits))
         {
             var target = common ?? await _origins.TargetOfAsync(letter, ct).ConfigureAwait(false);
-            Add(letter.IsReference ? await ResolveAsync(letter, target, ct).ConfigureAwait(false) : letter, target, nowMs);
+            var whole = letter.IsReference ? await ResolveAsync(letter, target, ct).ConfigureAwait(false) : letter;
+            var partition = new TopicPartition(target.Name, PartitionOf(whole, target));
+            places[letter.Id] = (partition, Add(whole, partition, nowMs));
         }
 
-        await appender.FlushAsync(ct).ConfigureAwait(false);
-        for (var (first, at) = (0, 0); at < page.Count; at++)
+        try
         {
-            if (!page[at].Fits) first = at + 1;
-            else if (at + 1 == page.Count || !page[at + 1].Fits)
+            while (_appender.HasUnsent)
             {
-                ReplayMarks.Write(appender, letters, page[first].Letter.Id, page[at].Letter.Id, nowMs);
+                ct.ThrowIfCancellationRequested();
+                await Claim.KeepAsync().ConfigureAwait(false);
+                await SendNextBatchesAsync().ConfigureAwait(false);
             }
         }
+        finally
+        {
+            Count += places.Keys.Count(HasArrived);
+            await Claim.MarkAsync(RunsOf([.. page.Select(each => each.Letter.Id)], HasArrived)).ConfigureAwait(false);
+        }
 
-        await appender.FlushAsync(ct).ConfigureAwait(false);
+        bool HasArrived(DeadLetterId id) =>
+            places.TryGetValue(id, out var place) && place.Index < _appender.AcknowledgedIn(place.Partition);
+    }
+
+    private static IEnumerable<(DeadLetterId First, DeadLetterId Last)> RunsOf(DeadLetterId[] consecutive, Func<DeadLetterId, bool> isIn)
+    {
+        for (var (first, at) = (0, 0); at < consecutive.Length; at++)
+        {
+            if (!isIn(consecutive[at])) first = at + 1;
+            else if (at + 1 == consecutive.Length || !isIn(consecutive[at + 1])) yield return (consecutive[first], consecutive[at]);
+        }
+    }
+
+    /// <summary>A write is never cancelled, because it would then be unknown whether it has arrived.</summary>
+    private async Task SendNextBatchesAsync()
+    {
+        var writes = _appender.SendNextBatchesAsync(CancellationToken.None);
+        try
+        {
+            await writes.ConfigureAwait(false);
+        }
+        catch (Exception) when (writes.Exception?.InnerExceptions.All(IsRefusal) != true)
+        {
+            Claim.IsInDoubt = true;
+            throw;
+        }
+
+        static bool IsRefusal(Exception cause) =>
+            cause is BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException);
     }
 
     /// <summary>Reads the record that a dead letter refers to. Such a record may be replayed only to its original topic. Otherwise, users
@@ -76,21 +120,19 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         return letter with { Key = letter.Key ?? record.Key, Value = letter.Value ?? record.Value, Headers = [.. headers] };
     }
 
-    private void Add(DeadLetter letter, TopicDescription target, long nowMs)
+    private long Add(DeadLetter letter, TopicPartition partition, long nowMs)
     {
-        var partition = new TopicPartition(target.Name, PartitionOf(letter, target));
         var applicationHeaders = letter.Headers.Where(TextHeaders.IsApplicationHeader);
-        if (RetryTopics.GroupOf(target.Name) is null)
+        if (RetryTopics.GroupOf(partition.Topic) is null)
         {
             // With the time of its failure, an old job could expire before a worker gets it.
             var timestampMs = letter.IsOfShareGroup || letter.TimestampMs < 0 ? nowMs : letter.TimestampMs;
-            appender.Add(partition, timestampMs, letter.Key, letter.Value, [.. applicationHeaders]);
-            return;
+            return _appender.Add(partition, timestampMs, letter.Key, letter.Value, [.. applicationHeaders]);
         }
 
         // Use the current time, because the original timestamp may already be past the retry topic's retention.
         RecordHeader[] origin = letter.Origin is { } text ? [TextHeaders.Of(RetryHeaders.Origin, text)] : [];
-        appender.Add(
+        return _appender.Add(
             partition, nowMs, letter.Key, letter.Value, [.. applicationHeaders, .. origin, TextHeaders.Of(DeliveryHeaders.After, 0)]);
     }
 

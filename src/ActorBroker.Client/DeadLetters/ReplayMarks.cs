@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -7,7 +8,7 @@ namespace ActorBroker.Client.DeadLetters;
 /// <summary>
 /// Records which dead letters were replayed. A log cannot delete single records, so the marks are in the topic <c>NAME.replayed</c>, one
 /// record per run of consecutive dead letters. The key is the dead-letter topic's ID, which changes if it is re-created. The value is the
-/// run's first and last ID: <c>0@17 0@42</c>.
+/// run's first and last ID: <c>0@17 0@42</c>. The topic also holds the <see cref="ReplayClaims"/>, under another key.
 /// </summary>
 internal sealed class ReplayMarks
 {
@@ -26,31 +27,43 @@ internal sealed class ReplayMarks
         List<(DeadLetterId First, DeadLetterId Last)> runs = [];
         try
         {
-            var (batches, key) = (new PartitionBatches(admin, new TopicPartition(TopicFor(letters.Name).Name, 0)), KeyOf(letters));
-            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(
-                false))[batches.Partition].Offset;
-            await foreach (var marks in admin.ReadRangesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
+            await foreach (var record in ReadRecordsAsync(admin, letters, Offset.Zero, ct).ConfigureAwait(false))
             {
-                foreach (var mark in marks.Where(mark => mark.Key.AsSpan().SequenceEqual(key)))
-                {
-                    if (Encoding.UTF8.GetString(mark.Value ?? []).Split(' ').Select(DeadLetterId.Parse).ToArray() is [{ } first, { } last])
-                    {
-                        runs.Add((first, last));
-                    }
-                }
+                if (RunOf(record, letters) is { } run) runs.Add(run);
             }
         }
         catch (BrokerException none) when (none.Error is SessionError.UnknownTopicOrPartition or SessionError.NotAllowed)
         {
-            // Ignoring the error is safe: a replay first creates the topic of the marks, and fails there if that is not allowed.
+            // Ignoring the error is safe: a replay reads the marks through its claim, which fails if that is not allowed.
         }
 
         return Merged(runs);
     }
 
+    /// <summary>Reads the topic of the marks up to its end, including all that was acknowledged before the call.</summary>
+    public static async IAsyncEnumerable<RawRecord> ReadRecordsAsync(
+        BrokerAdmin admin, TopicDescription letters, Offset from, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var batches = new PartitionBatches(admin, PartitionFor(letters));
+        var ends = await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false);
+        await foreach (var records in admin.ReadRangesAsync(batches, from, ends[batches.Partition].Offset, ct).ConfigureAwait(false))
+        {
+            foreach (var record in records) yield return record;
+        }
+    }
+
+    /// <returns>Null if the record is no mark of these dead letters.</returns>
+    public static (DeadLetterId First, DeadLetterId Last)? RunOf(RawRecord record, TopicDescription letters) =>
+        record.Key.AsSpan().SequenceEqual(KeyOf(letters))
+        && Encoding.UTF8.GetString(record.Value ?? []).Split(' ').Select(DeadLetterId.Parse).ToArray() is [{ } first, { } last]
+            ? (first, last)
+            : null;
+
+    public static TopicPartition PartitionFor(TopicDescription letters) => new(letters.Name + InternalNames.ReplayedSuffix, 0);
+
     /// <summary>Buffers the mark for a run in the appender.</summary>
     public static void Write(RecordAppender to, TopicDescription letters, DeadLetterId first, DeadLetterId last, long nowMs) =>
-        to.Add(new TopicPartition(TopicFor(letters.Name).Name, 0), nowMs, KeyOf(letters), Encoding.UTF8.GetBytes($"{first} {last}"), []);
+        to.Add(PartitionFor(letters), nowMs, KeyOf(letters), Encoding.UTF8.GetBytes($"{first} {last}"), []);
 
     public bool Has(DeadLetterId id)
     {
@@ -70,7 +83,7 @@ internal sealed class ReplayMarks
 
     private static (int, long) SortKey(DeadLetterId id) => (id.Partition, id.Offset.Value);
 
-    private static ReplayMarks Merged(List<(DeadLetterId First, DeadLetterId Last)> runs)
+    public static ReplayMarks Merged(List<(DeadLetterId First, DeadLetterId Last)> runs)
     {
         var marks = new ReplayMarks();
         foreach (var run in runs.OrderBy(run => SortKey(run.First)))
