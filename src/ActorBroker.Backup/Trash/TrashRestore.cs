@@ -30,6 +30,8 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
     /// <summary>For a caller that acts on behalf of a user with fewer permissions.</summary>
     public Func<string, bool> MayRestoreGroup { get; init; } = _ => true;
 
+    public RestoreAdvice Advice { get; init; } = RestoreAdvice.ForTool;
+
     public ConcurrentQueue<string> Losses { get; } = [];
 
     public long OffsetsTotal { get; private set; }
@@ -58,9 +60,9 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         if (isResumed && (Undeletes || !await IsUnfinishedCopyAsync(ct)))
         {
             throw new BackupException(Undeletes
-                ? $"topic {target} exists again. Stop its clients, run `actorbroker topics delete {target}` and then "
-                    + $"`actorbroker trash restore {item.Entry.EntryId}`; or copy the deleted topic to another name (--as)"
-                : $"topic {target} exists: unless it is restored already, choose another name (--as)");
+                ? $"topic {target} exists again. Stop its clients, {Advice.Delete(target)} and then "
+                    + $"{Advice.Restore(item.Entry.EntryId)}; or copy the deleted topic to {Advice.OtherName}"
+                : $"topic {target} exists: unless it is restored already, choose {Advice.OtherName}");
         }
 
         await (Undeletes ? UndeleteAsync(ct) : CopyAsync(isResumed, ct));
@@ -152,7 +154,7 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
 
     private void GiveUp(string loss) => Losses.Enqueue(AcceptsLoss
         ? loss
-        : throw new BackupException($"{loss}. Fix that and repeat the restore, or accept the loss (--accept-loss)"));
+        : throw new BackupException($"{loss}. Fix that and repeat the restore, or {Advice.AcceptLoss}"));
 
     private async Task<(NodeId Node, TrashData Data)[]> OpenAsync(bool needsAllOffsets, CancellationToken ct)
     {
@@ -194,7 +196,7 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
         if (exists && (await admin.FindTopicAsync(item.Entry.Topic, ct: ct))?.Id != item.Entry.TopicId)
         {
             throw new BackupException("the entry's topic has been deleted since. Undelete it first: "
-                + $"`actorbroker trash restore {TrashNames.HiddenNameOf(item.Entry.Topic, item.Entry.TopicId)}`");
+                + Advice.Restore(TrashNames.HiddenNameOf(item.Entry.Topic, item.Entry.TopicId)));
         }
 
         var starts = exists ? await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct) : null;

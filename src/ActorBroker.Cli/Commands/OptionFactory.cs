@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using ActorBroker.Administration;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
@@ -36,15 +37,21 @@ internal static class OptionFactory
         return option;
     }
 
+    /// <param name="argument">SECONDS, MS and BYTES also accept a unit, as in <c>5m</c> or <c>10 GiB</c>.</param>
     public static Option<long?> Number(string name, string help, string argument, long min, long max) => new(name)
     {
         Description = help,
         HelpName = argument,
-        CustomParser = result => Parse(result, name, Plain, min, max),
+        CustomParser = result => Parse(result, name, argument, min, max),
     };
 
-    public static Option<long> Number(string name, string help, string argument, long min, long max, long byDefault) =>
-        WithDefault(name, help, argument, Plain, min, max, byDefault);
+    public static Option<long> Number(string name, string help, string argument, long min, long max, long byDefault) => new(name)
+    {
+        Description = help,
+        HelpName = argument,
+        DefaultValueFactory = _ => byDefault,
+        CustomParser = result => Parse(result, name, argument, min, max) ?? 0,
+    };
 
     /// <summary>A node ID, or a comma-separated list of them.</summary>
     public static Option<NodeId[]> Nodes(string name, string help) => new(name)
@@ -63,9 +70,8 @@ internal static class OptionFactory
         },
     };
 
-    /// <summary>A size in bytes, with an optional suffix k, m or g for KiB, MiB or GiB.</summary>
     public static Option<long> Bytes(string name, string help, long min, long max, long byDefault) =>
-        WithDefault(name, help, "BYTES", Size, min, max, byDefault);
+        Number(name, help, "BYTES", min, max, byDefault);
 
     /// <summary>Reads <c>k=v</c> pairs.</summary>
     /// <exception cref="UsageException">One has no equals sign.</exception>
@@ -81,19 +87,10 @@ internal static class OptionFactory
     public static Dictionary<string, string> Settings(string option, string[]? texts) =>
         Pairs(option, texts).GroupBy(pair => pair.Key).ToDictionary(same => same.Key, same => same.Last().Value);
 
-    private static Option<long> WithDefault(
-        string name, string help, string argument, Func<string, long?> read, long min, long max, long byDefault) => new(name)
-        {
-            Description = help,
-            HelpName = argument,
-            DefaultValueFactory = _ => byDefault,
-            CustomParser = result => Parse(result, name, read, min, max) ?? 0,
-        };
-
-    private static long? Parse(ArgumentResult result, string name, Func<string, long?> read, long min, long max)
+    private static long? Parse(ArgumentResult result, string name, string argument, long min, long max)
     {
         var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
-        var value = read(text);
+        var value = Plain(text) ?? WithUnit(text, argument);
         if (value is not null && value >= min && value <= max) return value;
         result.AddError(max == long.MaxValue
             ? $"{name} {text} is not a number from {min} on"
@@ -104,16 +101,11 @@ internal static class OptionFactory
     private static long? Plain(string text) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : null;
 
-    private static long? Size(string text)
+    private static long? WithUnit(string text, string argument) => argument switch
     {
-        long unit = text.Length == 0 ? 1 : char.ToLowerInvariant(text[^1]) switch
-        {
-            'k' => ByteSizes.KiB,
-            'm' => ByteSizes.MiB,
-            'g' => ByteSizes.GiB,
-            _ => 1,
-        };
-        var number = Plain(unit == 1 ? text : text[..^1]);
-        return number is > 0 and <= int.MaxValue ? number * unit : null;
-    }
+        "BYTES" => Quantities.BytesOf(text),
+        "MS" => Quantities.MillisecondsOf(text),
+        "SECONDS" when Quantities.MillisecondsOf(text) is { } ms && ms % 1000 == 0 => ms / 1000,
+        _ => null,
+    };
 }

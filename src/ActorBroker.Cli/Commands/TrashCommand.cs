@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using ActorBroker.Administration;
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Output;
 
@@ -67,6 +68,13 @@ internal static class TrashCommand
                 Progress = run => progress.Report(
                     $"{run.OffsetsCopied} of {run.OffsetsTotal} offsets restored, {MessageFormat.Size(run.BytesCopied)} copied"),
             };
+            if (io.IsInteractive && item.Entry.Kind == TrashNames.Retention
+                && await TopicContents.ReadAsync(context.Admin, item.Entry.Topic, context.Cancellation) is { } live)
+            {
+                await context.NoteAsync($"This copies what retention has removed, and {TopicContents.Text(live.Records)} that "
+                    + $"{item.Entry.Topic} still has, to {target}. Ctrl-C stops it.");
+            }
+
             await restore.RunAsync(context.Cancellation);
             foreach (var loss in restore.Losses) await io.Error.WriteLineAsync($"warning: {TextTable.Printable(loss)}");
             var aborted = restore.AbortedTransactions > 0
@@ -105,7 +113,7 @@ internal static class TrashCommand
             TrashNames.Deleted, TrashNames.Retention, TrashNames.SetAside, TrashNames.Tail, TrashNames.Rollback, TrashNames.UnknownObjects,
             TrashNames.PossibleLoss, TrashNames.UncheckedRecords);
         const string Description = "Destroy an entry for good. To end its alarm and keep the data, use `alarms accept`.";
-        return new Command("purge", Description) { entry, kind }.WithAction(io, async context =>
+        return new Command("purge", Description) { entry, kind, Confirmation.Yes }.WithAction(io, async context =>
         {
             var items = (context.Get(entry), context.Get(kind)) switch
             {
@@ -114,6 +122,7 @@ internal static class TrashCommand
                 ({ } name, { } wanted) => await FindAllAsync(context, name, wanted),
                 _ => throw new UsageException("name a topic or an entry's ID, or give --kind"),
             };
+            await context.ConfirmOnTerminalAsync(() => EffectOfPurgeAsync(context, items));
             foreach (var item in items) await context.Admin.PurgeTrashAsync(item, context.Cancellation);
             var topics = string.Join(", ", items.Select(item => item.Entry.Topic).Where(topic => topic.Length > 0).Distinct());
             context.Report(
@@ -123,6 +132,22 @@ internal static class TrashCommand
                     + (items is [] ? ": the topics that you may describe have none of this kind" : ""),
                 new() { ["purged"] = items.ToJson(item => item.Entry.EntryId) });
         });
+    }
+
+    private static async Task<string?> EffectOfPurgeAsync(CommandContext context, TrashItem[] items)
+    {
+        var losses = Array.FindAll(items, item => item.Entry.Kind is not (TrashNames.PossibleLoss or TrashNames.UncheckedRecords));
+        if (losses is []) return null;
+        if (Array.Exists(losses, item => item.Entry.Kind == TrashNames.Rollback))
+        {
+            return "Retention, compaction and uploads will resume, and newer records in the object store will be deleted for good.";
+        }
+
+        var usage = await TrashUsage.ReadAsync(context.Admin, new TrashList(losses, [], Obstacle: null), context.Cancellation);
+        var records = losses.Aggregate((long?)0, (sum, item) => sum + usage.RecordsOf(item.Entry.EntryId));
+        var bytes = losses.Aggregate((long?)0, (sum, item) => sum + usage.BytesOf(item.Entry.EntryId));
+        return $"This destroys {TopicContents.Text(records)}{(bytes is null ? "" : $" ({MessageFormat.Size(bytes.Value)})")} in "
+            + $"{losses.Length} {(losses.Length == 1 ? "entry" : "entries")} of the trash, for good.";
     }
 
     /// <summary>A name is never resolved by guessing: a topic that a client has created again may be in the trash too.</summary>

@@ -3,7 +3,6 @@ using System.Text;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client;
-using ActorBroker.Client.DeadLetters;
 using ActorBroker.Log;
 
 namespace ActorBroker.Cli.DeadLetters;
@@ -19,7 +18,7 @@ internal sealed class DeadLettersReplayCommand
     private readonly DeadLetterOptions _selection = new();
     private readonly Option<bool> _all = OptionFactory.Flag("--all", "All dead letters that have not been replayed.");
     private readonly Option<string?> _to = OptionFactory.Text(
-        "--to", "Target topic, visible to all its consumers. Default: a group's retry topic, or a share group's own topics.", "TOPIC");
+        "--to", "Target topic, visible to all its consumers. Default: a group's retry topic, or else each one's own topic.", "TOPIC");
     private readonly Option<string?> _key = OptionFactory.Text("--set-key", "Replace the key of a single dead letter.", "KEY");
     private readonly Option<string?> _value = OptionFactory.Text("--set-value", "Replace the value of a single dead letter.", "VALUE");
     private readonly Option<string?> _valueFile = OptionFactory.Text(
@@ -33,7 +32,7 @@ internal sealed class DeadLettersReplayCommand
         return new Command("replay", "Replay dead letters, optionally edited.")
         {
             it._name, it._ids, it._all, it._selection.Reason, it._selection.Key, it._selection.Since, it._selection.Replayed, it._to,
-            it._key, it._value, it._valueFile, it._headers,
+            it._key, it._value, it._valueFile, it._headers, Confirmation.Yes,
         }.WithAction(io, it.RunAsync);
     }
 
@@ -70,6 +69,7 @@ internal sealed class DeadLettersReplayCommand
                 + "table again with `actorbroker connect snapshot NAME TABLE`, or give the IDs of those that are safe to replay");
         }
 
+        DeadLetter? edited = null;
         foreach (var id in ids)
         {
             var letter = await DeadLettersShowCommand.FindAsync(context, topic, id);
@@ -78,37 +78,22 @@ internal sealed class DeadLettersReplayCommand
                 throw new CliException($"dead letter {id} was replayed before, so nothing was replayed: use --replayed to replay it again");
             }
 
-            if (isEdited) await context.Admin.ReplayDeadLetterAsync(await EditedAsync(context, letter), to, context.Cancellation);
+            if (isEdited) edited = await EditedAsync(context, letter);
         }
 
-        var count = isEdited ? 1
-            : await context.Admin.ReplayDeadLettersAsync(
-                topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
+        var run = new ReplayRun(context, topic, filter with { Ids = ids.Length > 0 ? ids : null }, to);
+        var target = await run.ConfirmAsync();
+        await (edited is null ? run.ReplayAsync() : run.ReplayAsync(edited));
         context.Report(
-            $"replayed {MessageFormat.Count(count, "dead letter")} of {topic} to {to ?? "the share group"}",
-            new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
+            $"replayed {MessageFormat.Count(run.Count, "dead letter")} of {topic} to {target}",
+            new() { ["topic"] = topic, ["to"] = to, ["replayed"] = run.Count });
     }
 
-    /// <returns>Null for a share group, whose dead letters return to their own topics.</returns>
-    private async Task<string?> TargetAsync(CommandContext context, string topic)
-    {
-        if ((context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is { } to)
-        {
-            return to == topic
-                ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic")
-                : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
-        }
-
-        if (await ShareReplayTargets.AppliesToAsync(context.Admin, topic, context.Cancellation))
-        {
-            return null;
-        }
-
-        var first = await context.Admin.ReadDeadLettersAsync(topic, ct: context.Cancellation).FirstOrDefaultAsync(context.Cancellation);
-        throw new UsageException(
-            $"only groups have a retry topic to replay to: give --to {first?.Source?.Topic ?? "TOPIC"}; all consumers of that topic will "
-                + "see the records");
-    }
+    /// <returns>Null if the dead letters return to their own topics.</returns>
+    private async Task<string?> TargetAsync(CommandContext context, string topic) =>
+        (context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is not { } to ? null
+        : to == topic ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic")
+        : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
 
     private async Task<DeadLetter> EditedAsync(CommandContext context, DeadLetter letter)
     {
@@ -143,12 +128,5 @@ internal sealed class DeadLettersReplayCommand
         }
 
         return bytes.ToArray();
-    }
-
-    private sealed class Counter(CliIo io) : IProgress<long>
-    {
-        private readonly Progress _progress = new(io);
-
-        public void Report(long value) => _progress.Report($"{MessageFormat.Count(value, "dead letter")} replayed");
     }
 }

@@ -47,12 +47,7 @@ internal sealed class EraseCommand
 
     private static async Task ConfirmAsync(CommandContext context)
     {
-        await context.Io.Error.WriteAsync("There is no undo. Type yes to continue: ", context.Cancellation);
-        await context.Io.Error.FlushAsync(context.Cancellation);
-        using var input = new StreamReader(context.Io.Input, leaveOpen: true);
-
-        // A terminal's read ignores the token.
-        if ((await input.ReadLineAsync(context.Cancellation).AsTask().WaitAsync(context.Cancellation))?.Trim() != "yes")
+        if (!await context.AskAsync("There is no undo. Type yes to continue: "))
         {
             throw new CliException("nothing was erased (--yes skips the confirmation)");
         }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Administration;
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Connectors;
@@ -17,17 +18,29 @@ internal sealed class TopicsDeleteCommand
     public static Command Create(CliIo io)
     {
         var it = new TopicsDeleteCommand();
-        return new Command("delete", "Delete a topic and all its records.") { it._name, it._purge, it._withTable, ConnectorAdmin.Group }
-            .WithAction(io, it.RunAsync);
+        return new Command("delete", "Delete a topic and all its records.")
+        {
+            it._name, it._purge, it._withTable, ConnectorAdmin.Group, Confirmation.Yes,
+        }.WithAction(io, it.RunAsync);
     }
 
     private async Task RunAsync(CommandContext context)
     {
         var (topic, withTable) = (context.Get(_name), context.Get(_withTable));
+        if (withTable && !context.Get(_purge)) throw new UsageException("a table has no trash, so --with-table needs --purge");
+        await context.ConfirmOnTerminalAsync(() => EffectAsync(context, topic, withTable));
         if (context.Get(_purge)) await PurgeAsync(context, topic, withTable);
-        else if (withTable) throw new UsageException("a table has no trash, so --with-table needs --purge");
         else await context.Admin.DeleteTopicAsync(topic, ct: context.Cancellation);
         context.Report($"deleted topic {topic}", new() { ["topic"] = topic, ["deleted"] = true });
+    }
+
+    private async Task<string?> EffectAsync(CommandContext context, string topic, bool withTable)
+    {
+        var contents = await TopicContents.ReadAsync(context.Admin, topic, context.Cancellation);
+        if (contents is null || (contents.Records == 0 && !withTable)) return null;
+        var fate = SettingsEffect.FateIn(await context.TrashRetentionAsync(topic, context.Get(_purge)));
+        return $"This deletes topic {topic} and {TopicContents.Text(contents.Records)}{fate}."
+            + (withTable ? " Its table is destroyed too." : "");
     }
 
     /// <summary>A table may have the only copy of old rows, so only the user's word deletes it.</summary>

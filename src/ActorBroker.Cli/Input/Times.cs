@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Messages.Delivery;
+using ActorBroker.Administration;
 
 namespace ActorBroker.Cli.Input;
 
@@ -32,7 +32,7 @@ internal static class Times
                 return DateTimeOffset.FromUnixTimeMilliseconds(ms);
             }
         }
-        else if (DeliveryTimes.TryParseDuration(text, out var agoMs))
+        else if (Quantities.MillisecondsOf(text) is { } agoMs)
         {
             return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, now.ToUnixTimeMilliseconds() - agoMs));
         }

@@ -63,6 +63,27 @@ public static class ConfigAdmin
         admin.AlterResourceAsync(
             NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
 
+    /// <summary>A topic's settings by name, each with the value that it would have without the topic's override.</summary>
+    internal static Task<Dictionary<string, (string? Value, string? Default)>> DescribeConfigsWithDefaultsAsync(
+        this BrokerAdmin admin, string topic, CancellationToken ct)
+    {
+        var failure = $"Could not describe the settings of topic '{topic}'";
+        var request = new DescribeConfigsRequest
+        {
+            IncludeSynonyms = true,
+            Resources = [new() { ResourceType = TopicResource, ResourceName = topic, ConfigurationKeys = null }],
+        };
+        return admin.Brokers.RetryAsync(failure, async end =>
+        {
+            var broker = await admin.Brokers.ConnectToAnyAsync(end).ConfigureAwait(false);
+            var result = (await admin.Brokers.RequestAsync<DescribeConfigsResponse>(broker, request, end).ConfigureAwait(false)).Results[0];
+            KafkaErrors.ThrowIf(result.ErrorCode, failure, result.ErrorMessage);
+            return result.Configs.ToDictionary(
+                config => config.Name,
+                config => (config.Value, config.Synonyms.Find(each => (ConfigSource)each.Source != ConfigSource.Topic)?.Value));
+        }, timeout: null, ct);
+    }
+
     /// <param name="failure">The start of the error message. If null, resources with an error are omitted instead.</param>
     /// <param name="from">The node to ask; null for any.</param>
     internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(

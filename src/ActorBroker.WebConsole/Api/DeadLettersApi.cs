@@ -29,10 +29,15 @@ internal sealed record DeadLettersView(
     LetterView[] Letters,
     bool HasMore,
     [property: Description("The group's retry topic; absent if there is no group.")] string? ReplayTopic,
-    bool MayReplay);
+    bool MayReplay,
+    [property: Description("Where the counted dead letters came from. Present with origins=true.")] DeadLetterOrigin[]? Origins);
 
 [SchemaName("ReplayWish")]
-internal sealed record ReplayRequest([property: Description("Filter by one of the counted reasons.")] string? Reason = null);
+internal sealed record ReplayRequest(
+    [property: Description("Filter by one of the counted reasons.")] string? Reason = null,
+    [property: Description("Only those that came from this topic.")] string? Origin = null,
+    [property: Description("Replay at most this many.")] int? Limit = null,
+    [property: Description("Begin after this id, as the previous response has it in stoppedAt.")] string? After = null);
 
 [SchemaName("LetterEdit")]
 internal sealed record DeadLetterEdit(
@@ -40,7 +45,10 @@ internal sealed record DeadLetterEdit(
     [property: Description("It is replayed without a value.")] bool IsTombstone = false,
     [property: Description("Replay even if already replayed.")] bool IsAgain = false);
 
-internal sealed record Replayed(long Count, [property: Description("False: the request timed out. Repeat it to resume.")] bool IsDone);
+internal sealed record Replayed(
+    long Count,
+    [property: Description("False: the request timed out, or reached its limit. Repeat it to resume.")] bool IsDone,
+    [property: Description("The id of the last dead letter, if the limit was reached.")] string? StoppedAt = null);
 
 /// <summary>Records that groups, streams and connectors could not process.</summary>
 internal static class DeadLettersApi
@@ -54,6 +62,7 @@ internal static class DeadLettersApi
         new("reason", "Filter by one of the counted reasons."),
         new("after", "The id of the last dead letter of the previous page."),
         new("replayed", "Include replayed dead letters.", "boolean"),
+        new("origins", "Also count the pending dead letters by the topic that they came from.", "boolean"),
     ];
 
     public static async Task<DeadLetterTopic[]> ListAsync(ApiCall call)
@@ -80,9 +89,11 @@ internal static class DeadLettersApi
 
         var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
         var count = reasons.Where(each => filter.ReasonMatches(each.Reason)).Sum(each => each.Count);
+        var origins = call.Query<bool>("origins") != true ? null : await call.Admin.DeadLetterOriginsAsync(
+            topic, new DeadLetterFilter { ReasonMatches = filter.ReasonMatches }, DeadLetterAdmin.CountedMax, call.Ct);
         return new DeadLettersView(
             [.. ReasonPatterns.Merge(reasons).Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax,
-            DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + InternalNames.ReplayedSuffix));
+            DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + InternalNames.ReplayedSuffix), origins);
     }
 
     public static async Task<LetterView> ShowAsync(ApiCall call) =>
@@ -105,12 +116,25 @@ internal static class DeadLettersApi
     public static async Task<Replayed> ReplayAllAsync(ApiCall call, ReplayRequest request)
     {
         using var permit = call.Services.Searches.Take(call.Caller.RateLimitedUser);
-        var progress = new ReplayProgress(call);
+        var (topic, target, progress) = (TopicOf(call), TargetOf(call), new ReplayProgress(call));
+        if (request.Limit < 1) throw Refusal.BadRequest($"limit is {request.Limit}: give 1 or more.");
+        if (await call.Admin.HasDatabaseChangesAsync(topic, call.Ct))
+        {
+            throw new Refusal(StatusCodes.Status409Conflict, $"{topic} has changes of a database, and a replay would undo later changes "
+                + "of their rows. Have the connector read the table again, or replay one by one those that are safe.");
+        }
+
+        var filter = new DeadLetterFilter
+        {
+            ReasonMatches = ReasonPatterns.Matching(request.Reason),
+            ReturnTopic = request.Origin,
+            After = request.After is { } after ? IdOf(after) : null,
+        };
         try
         {
-            var filter = new DeadLetterFilter { ReasonMatches = ReasonPatterns.Matching(request.Reason) };
-            return new Replayed(
-                await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
+            var (count, stoppedAt) =
+                await call.Admin.ReplaySomeAsync(topic, filter, target, request.Limit ?? long.MaxValue, progress, call.Ct);
+            return new Replayed(count, IsDone: stoppedAt is null, stoppedAt?.ToString());
         }
         catch (TimeoutException)
         {

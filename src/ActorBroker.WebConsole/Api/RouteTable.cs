@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Administration;
 using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
@@ -43,6 +44,9 @@ internal static partial class RouteTable
             .Returns(TopicsApi.SettingsAsync),
         new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null restores the default.", OnTopic(AlterConfigs))
             .WithHandler<Dictionary<string, string?>>(TopicsApi.ChangeAsync).AsChange(),
+        new Route("PlanConfigs", Post, "topics/{topic}/settings/plan", "Says what a change of settings would remove (dry run).",
+            OnTopic(AlterConfigs), OnTopic(Describe))
+            .Returns<Dictionary<string, string?>, SettingsEffect>(TopicsApi.PlanChangeAsync),
         new Route("DescribeTable", Get, "topics/{topic}/table", "The topic's Iceberg table.", OnTopic(Read))
             .Returns(TablesApi.DescribeAsync),
 

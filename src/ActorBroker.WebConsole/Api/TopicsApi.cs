@@ -1,4 +1,7 @@
+using ActorBroker.Administration;
 using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
 using ActorBroker.WebConsole.Http;
@@ -22,7 +25,7 @@ internal static class TopicsApi
     {
         var (sample, image, isWanted, withInternal) =
             (await call.SampleAsync(), call.Image, call.Filter(), call.Query<bool>("internal") == true);
-        Func<Cluster.TopicImage, double?> weight = call.Query("sort") switch
+        Func<TopicImage, double?> weight = call.Query("sort") switch
         {
             null or "name" => _ => 0,
             "partitions" => topic => topic.Partitions.Length,
@@ -44,7 +47,8 @@ internal static class TopicsApi
         var rows = await RowsAsync(call, sample, [topic]);
         return new TopicView(
             rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name),
-            TieringView.Of(call, topic, sample), ValidationView.Of(SettingsOf(call, topic).Validation));
+            TieringView.Of(call, topic, sample), ValidationView.Of(SettingsOf(call, topic).Validation),
+            (long)TrashRetentionOf(call, topic).TotalMilliseconds);
     }
 
     public static async Task<Page<PartitionView>> PartitionsAsync(ApiCall call)
@@ -73,7 +77,8 @@ internal static class TopicsApi
         var name = call["topic"];
         if (TopicNames.Validate(name) is { } problem) throw Refusal.BadRequest($"It is not created: {problem}.");
         call.Details = Format(wanted.Settings ?? []);
-        await call.Admin.CreateTopicAsync(new NewTopic(name, wanted.Partitions ?? -1, wanted.Replicas ?? -1, wanted.Settings), ct: call.Ct);
+        var settings = PlainValuesOf(wanted.Settings ?? []);
+        await call.Admin.CreateTopicAsync(new NewTopic(name, wanted.Partitions ?? -1, wanted.Replicas ?? -1, settings), ct: call.Ct);
         await call.Services.Host.Node.AwaitTopicAsync(name, call.Ct);    // the topic's page loads next, from this node
     }
 
@@ -88,14 +93,43 @@ internal static class TopicsApi
     public static Task ChangeAsync(ApiCall call, Dictionary<string, string?> settings)
     {
         call.Details = Format(settings!);
-        var set = settings.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
-        return call.Admin.AlterConfigsAsync(call.Topic().Name, set, [.. settings.Keys.Except(set.Keys)], ct: call.Ct);
+        var (set, reset) = Split(settings);
+        return call.Admin.AlterConfigsAsync(call.Topic().Name, set, reset, ct: call.Ct);
     }
 
-    public static TopicSettings SettingsOf(ApiCall call, Cluster.TopicImage topic) =>
+    public static Task<SettingsEffect> PlanChangeAsync(ApiCall call, Dictionary<string, string?> settings)
+    {
+        var (topic, (set, reset)) = (call.Topic(), Split(settings));
+        return SettingsEffect.OfAsync(
+            call.Admin, topic.Name, set, reset, () => Task.FromResult<TimeSpan?>(TrashRetentionOf(call, topic)), call.Ct);
+    }
+
+    public static TopicSettings SettingsOf(ApiCall call, TopicImage topic) =>
         call.Services.Host.Node.Settings.TopicDefaults.With(call.Image.ConfigsOf(topic));
 
-    private static async Task<TopicRow[]> RowsAsync(ApiCall call, Sample sample, IReadOnlyList<Cluster.TopicImage> topics)
+    private static TimeSpan TrashRetentionOf(ApiCall call, TopicImage topic) => TrashManager.BypassesTrash(topic, call.Image)
+        ? TimeSpan.Zero
+        : call.Image.Agreed.DurationOf(AgreedSettings.TrashRetention, call.Services.Host.Node.Settings.Cluster.TrashRetention);
+
+    private static (Dictionary<string, string> Set, string[] Reset) Split(Dictionary<string, string?> settings)
+    {
+        var set = PlainValuesOf(settings.Where(each => each.Value is not null)!);
+        return (set, [.. settings.Keys.Except(set.Keys)]);
+    }
+
+    private static Dictionary<string, string> PlainValuesOf(IEnumerable<KeyValuePair<string, string>> settings)
+    {
+        try
+        {
+            return Quantities.SettingValuesOf(settings);
+        }
+        catch (AdministrationException unusable)
+        {
+            throw Refusal.BadRequest($"{unusable.Message}.");
+        }
+    }
+
+    private static async Task<TopicRow[]> RowsAsync(ApiCall call, Sample sample, IReadOnlyList<TopicImage> topics)
     {
         var image = call.Image;
         var starts = await StartsAsync(call, sample, topics.SelectMany(PartitionsOf));
@@ -113,7 +147,7 @@ internal static class TopicsApi
                 ? Math.Max(0, span)
                 : null;
 
-        static IEnumerable<TopicPartition> PartitionsOf(Cluster.TopicImage topic) =>
+        static IEnumerable<TopicPartition> PartitionsOf(TopicImage topic) =>
             topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number));
     }
 

@@ -68,6 +68,7 @@ internal static class TrashApi
         var restore = new TrashRestore(call.Admin, item, request.Topic)
         {
             AcceptsLoss = request.AcceptLoss,
+            Advice = RestoreAdvice.ForConsole,
             MayRestoreGroup = group => call.Caller.HasPermission(new RequiredPermission(AccessOperation.Read, ResourceKind.Group, group)),
             Progress = _ =>
             {

@@ -1,11 +1,11 @@
 // Dead letters: counts by reason, details, and replay.
-import { get, href, path, send } from './api.js';
+import { get, href, path } from './api.js';
 import { h, update } from './dom.js';
-import { count, moment, none, number, shorten } from './format.js';
-import { actionDialog, check, field, input } from './forms.js';
+import { moment, none, number, shorten } from './format.js';
+import { check } from './forms.js';
 import { isEditable, preview } from './payload.js';
-import { valueFields, valueOf } from './produce.js';
 import { contentOf, showByAddress } from './record.js';
+import { replayAll, replayOne } from './replay.js';
 import { badge, bar, button, card, empty, facts, heading, live, muted, table } from './widgets.js';
 
 // Each refresh reads all dead letters to count them.
@@ -61,6 +61,7 @@ function deadLetterList(place) {
     !data.letters.length ? empty('No dead letters to replay.') : h('div.records', table('Dead letters', [
       { title: 'Partition@offset', style: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
       { title: 'Failed at', style: 'whole', cell: letter => muted(moment(letter.time)) },
+      { title: 'From', style: 'line key', cell: letter => letter.sourceTopic ?? letter.origin ?? none },
       { title: 'Reason', style: 'line third', cell: letter => letter.reason ?? none },
       { title: 'Key', style: 'line key', cell: letter => preview(letter.record.key, 'none', 100) },
       { title: 'Value', style: 'line third', cell: letter => preview(letter.record.value, 'tombstone') },
@@ -92,33 +93,3 @@ function showDeadLetter(place, id) {
     ];
   });
 }
-
-const targetField = (data, letter) => field('To topic', input('target', { required: true, value: data.replayTopic ?? letter?.sourceTopic }), data.replayTopic
-  ? 'Only this group reads the retry topic. The attempt count starts again.'
-  : 'All consumers of that topic receive it, even if they processed it before.');
-
-const replayOne = ({ view, topic, data }, letter, isEdited) => actionDialog(view, {
-  title: `Replay ${letter.id}`,
-  verb: 'Replay',
-  style: isEdited && 'large',
-  content: [isEdited && valueFields(letter.record.value, !letter.record.value), targetField(data, letter)],
-  async act(values) {
-    const edit = isEdited ? { value: valueOf(values), isTombstone: !!values.isMissing } : {};
-    await send('POST', path`dead-letters/${topic}/letters/${letter.id}/replay/${values.target}`, { ...edit, isAgain: letter.isReplayed });
-    return `Dead letter ${letter.id} was replayed.`;
-  },
-});
-
-const replayAll = ({ view, topic, data }) => actionDialog(view, {
-  title: `Replay ${count(data.count, 'dead letter')}`,
-  verb: 'Replay',
-  content: [h('p', 'They are sent as they were, and stay here, marked as replayed.'), targetField(data, data.letters[0])],
-  async act({ target }) {
-    let all = 0;
-    for (let isDone = false; !isDone;) {
-      const replayed = await send('POST', path`dead-letters/${topic}/replay/${target}`, { reason: view.query.reason || null });
-      [all, isDone] = [all + replayed.count, replayed.isDone];
-    }
-    return `${count(all, 'dead letter')} replayed to ${target}.`;
-  },
-});

@@ -3,7 +3,7 @@ import { get, path, send } from './api.js';
 import { h } from './dom.js';
 import { duration, none, size } from './format.js';
 import { actionDialog, check, field, input } from './forms.js';
-import { badge, button, filterField, live, muted, table } from './widgets.js';
+import { badge, button, filterField, live, muted, notice, table } from './widgets.js';
 
 const common = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'min.insync.replicas', 'max.message.bytes', 'compression.type', 'flush.policy',
   'remote.storage.enable', 'local.retention.ms', 'local.retention.bytes', 'table.enable', 'segment.bytes', 'segment.ms'];
@@ -37,16 +37,29 @@ export function settingsTab(view, topic) {
   ];
 }
 
+const hintOf = ({ name }) => name.endsWith('.ms') ? 'A duration, such as 30m, 12h or 7d. A plain number is in milliseconds.'
+  : name.endsWith('.bytes') ? 'A size, such as 500 MiB or 10 GiB. A plain number is in bytes.'
+  : null;
+
+const changeOf = (setting, { value, isDefault }) => ({ [setting.name]: isDefault ? null : value });
+
 const change = (view, topic, setting) => actionDialog(view, {
   title: `Change ${setting.name}`,
   verb: 'Save',
   content: [
     h('p', setting.description),
-    field('Value', input('value', { value: setting.value }), `Applies to ${topic.name} immediately.`),
+    field('Value', input('value', { value: setting.value }), hintOf(setting)),
     setting.source === 'topic' && check('Use the cluster’s default again', { name: 'isDefault' }),
   ],
-  async act({ value, isDefault }) {
-    await send('PATCH', path`topics/${topic.name}/settings`, { [setting.name]: isDefault ? null : value });
+  async review(values) {
+    const { sentences, removesRecords } = await send('POST', path`topics/${topic.name}/settings/plan`, changeOf(setting, values));
+    return sentences.length > 0 && {
+      content: notice('warning', h('div.stack', sentences.map((text, i) => h(i ? 'p' : 'p.strong', text)))),
+      verb: removesRecords ? 'Save and remove records' : 'Save this change',
+    };
+  },
+  async act(values) {
+    await send('PATCH', path`topics/${topic.name}/settings`, changeOf(setting, values));
     return `${setting.name} is changed.`;
   },
 });

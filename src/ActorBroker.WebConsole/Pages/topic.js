@@ -1,7 +1,7 @@
 import { get, href, path, send } from './api.js';
 import { rateCharts } from './charts.js';
 import { h, update } from './dom.js';
-import { number, rate, size } from './format.js';
+import { count, duration, number, rate, size } from './format.js';
 import { actionDialog, field, input } from './forms.js';
 import { groupQuery, groupTable } from './groups.js';
 import { tableTab } from './iceberg.js';
@@ -14,7 +14,7 @@ import { recordsTab } from './search.js';
 import { settingsTab } from './settings.js';
 import { tieringSummary, tieringTab, uploadLagOf } from './tiering.js';
 import { healthOf, recordsOf } from './topics.js';
-import { badge, button, card, empty, facts, heading, known, live, pager, tabBar, table } from './widgets.js';
+import { badge, button, card, empty, facts, heading, known, live, notice, pager, tabBar, table } from './widgets.js';
 
 // Title, content, and what a tab shows of the header's data.
 const tabs = {
@@ -39,7 +39,7 @@ export function topicPage(view, name, tab = 'records') {
   const topic = { name };
   const violations = violationCounter(view, name);
   const summary = live(view, () => get(path`topics/${name}`, {}, view.signal), data => {
-    Object.assign(topic, data.topic, { bytes: data.topic.bytes, tiering: data.tiering, may: operation => data.may.includes(operation) });
+    Object.assign(topic, data.topic, { bytes: data.topic.bytes, records: data.topic.records, tiering: data.tiering, trashMs: data.trashMs, may: operation => data.may.includes(operation) });
     update(actions, actionsOf(view, topic));
     update(ofTab, tabs[tab][2]?.(data));
     if (!below.hasChildNodes()) below.append(tabBar('Topic', links), ofTab, h('div.stack', tabs[tab][1](view, topic)));
@@ -91,11 +91,24 @@ function groupsTab(view, topic) {
     pager(view, page)));
 }
 
+const contentsOf = ({ records }) => records == null ? 'an unknown number of records' : `about ${count(records, 'record')}`;
+
+/** A hash has the same remainder for both counts in gcd(old, new) of every `total` cases. */
+function movedPercentOf(partitions, total) {
+  const gcd = (a, b) => b ? gcd(b, a % b) : a;
+  return Math.round(100 - 100 * gcd(partitions, total) / total);
+}
+
 const addPartitions = (view, topic) => actionDialog(view, {
   title: 'Add partitions',
   verb: 'Add',
   content: field('Total partitions', input('total', { type: 'number', required: true, min: topic.partitions + 1, value: topic.partitions + 1 }),
     'This changes the partition of existing keys, and cannot be undone.'),
+  review: ({ total }) => topic.records !== 0 && {
+    content: notice('warning', h('p.strong', `About ${movedPercentOf(topic.partitions, Number(total))}% of the keys get another partition.`),
+      h('p', `The topic has ${contentsOf(topic)}, which stay where they are, so a consumer can read a key’s new records before its old ones.`)),
+    verb: `Add ${count(total - topic.partitions, 'partition')}`,
+  },
   async act({ total }) {
     await send('POST', path`topics/${topic.name}/partitions`, { total: Number(total) });
     return `${topic.name} has ${total} partitions.`;
@@ -106,7 +119,13 @@ const remove = (view, topic) => actionDialog(view, {
   title: `Delete ${topic.name}`,
   verb: 'Delete topic',
   isDangerous: true,
-  content: [h('p', `All its records${topic.tiering ? ', including those in the object store,' : topic.bytes ? ` (${size(topic.bytes)})` : ''} will be deleted. Only the trash can undo this, if the cluster has one.`), field('Type its name', input('name', { required: true }))],
+  content: [
+    h('p', `This deletes the topic and ${contentsOf(topic)}${topic.tiering ? ', including those in the object store' : topic.bytes ? ` (${size(topic.bytes)})` : ''}.`),
+    topic.trashMs
+      ? h('p', `The trash keeps it for ${duration(topic.trashMs)}, unless a disk runs short of space.`)
+      : notice('warning', 'No trash keeps it, so this cannot be undone.'),
+    field('Type its name', input('name', { required: true })),
+  ],
   async act({ name }) {
     if (name !== topic.name) throw new Error(`That is not its name, which is ${topic.name}.`);
     await send('DELETE', path`topics/${name}`);

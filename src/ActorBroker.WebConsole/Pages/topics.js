@@ -44,7 +44,7 @@ const create = view => actionDialog(view, {
     row(
       field('Partitions', input('partitions', { type: 'number', min: 1, placeholder: 'default' })),
       field('Replicas', input('replicas', { type: 'number', min: 1, max: 99, placeholder: 'default' }))),
-    field('Settings', area('settings', { placeholder: 'cleanup.policy=compact' }), 'NAME=VALUE, one in each line.'),
+    field('Settings', area('settings', { placeholder: 'retention.ms=7d\nretention.bytes=10 GiB' }), 'NAME=VALUE, one in each line.'),
   ],
   async act({ name, partitions, replicas, settings }) {
     const topic = { partitions: numberOrNull(partitions), replicas: numberOrNull(replicas), settings: Object.fromEntries(pairs(settings)) };

@@ -61,6 +61,21 @@ internal sealed record TopicSetting(
         _ => $"log.{Name}",
     };
 
+    /// <summary>The setting that a mistyped name probably means, or else the three whose names share the most words with it.</summary>
+    public static string Suggest(string unknown)
+    {
+        var name = TopicNames.Shorten(unknown);
+        var known = All.Keys.Order(StringComparer.Ordinal);
+        if (NameSuggestions.Correct(name, known) is { } corrected) return corrected;
+        var words = name.Split('.', '-', '_');
+        string[] nearest =
+        [
+            .. known.OrderByDescending(each => each.Split('.').Intersect(words, StringComparer.OrdinalIgnoreCase).Sum(word => word.Length))
+                .ThenBy(each => NameSuggestions.Distance(each, name)).Take(3),
+        ];
+        return $"{nearest[0]}, {nearest[1]} or {nearest[2]}";
+    }
+
     /// <summary>A topic's value, as DescribeConfigs reports it.</summary>
     /// <param name="configs">The topic's overrides.</param>
     /// <param name="inForce">The effective settings.</param>

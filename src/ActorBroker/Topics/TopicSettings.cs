@@ -200,11 +200,7 @@ internal sealed record TopicSettings(
         {
             if (!TopicSetting.All.TryGetValue(name, out var setting))
             {
-                var known = TopicSetting.All.Keys.Order(StringComparer.Ordinal);
-                return $"{name} is not a topic setting here. "
-                    + (NameSuggestions.Correct(name, known) is { } suggestion
-                        ? $"Did you mean {suggestion}?"
-                        : $"Known: {string.Join(", ", known)}.");
+                return $"{name} is not a topic setting here. Did you mean {TopicSetting.Suggest(name)}?";
             }
 
             if (value is null || setting.Apply(this, value) is null)

@@ -61,7 +61,7 @@ public sealed class EraseReachTests : IAsyncLifetime
     public async Task What_a_shortened_retention_has_removed_leaves_the_trash_also_without_wait(string topic, string selection)
     {
         await CreateAsync("");
-        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1");
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1 --yes");
         await Eventually.TrueAsync(() => _cluster.SegmentsIn("trash").Length > 0);
         if (topic == "copy") await _cluster.SucceedAsync("trash restore orders --as copy");
 

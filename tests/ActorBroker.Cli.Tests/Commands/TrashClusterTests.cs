@@ -29,7 +29,7 @@ public sealed class TrashClusterTests
     {
         await using var cluster = new TrashCluster();
         await CreateOrdersAsync(cluster);
-        await cluster.SucceedAsync("topics alter orders --config retention.ms=1 --config segment.ms=1");
+        await cluster.SucceedAsync("topics alter orders --config retention.ms=1 --config segment.ms=1 --yes");
         await Eventually.TrueAsync(async () => await cluster.ReadAsync("orders") == "");
         await cluster.ReplaceDisksInTurnAsync();
 

@@ -52,7 +52,7 @@ public sealed class TrashTests : IAsyncLifetime
     public async Task What_a_shortened_retention_removes_returns_unless_DeleteRecords_names_it(string settings)
     {
         await CreateAsync(settings);
-        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1");
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1 --yes");
         await Eventually.TrueAsync(async () => (await Admin.OffsetsAsync([Orders], OffsetSpec.Earliest))[Orders].Offset.Value == 3);
         await _cluster.SucceedAsync("topics alter orders --config retention.ms=-1");
         await _cluster.WriteAsync("d");
@@ -103,7 +103,7 @@ public sealed class TrashTests : IAsyncLifetime
     [Theory]
     [InlineData("", "topics delete orders")]
     [InlineData(Tiered, "topics delete orders")]
-    [InlineData("", "topics alter orders --config retention.ms=1")]
+    [InlineData("", "topics alter orders --config retention.ms=1 --yes")]
     public async Task The_list_shows_the_size_and_the_records_of_an_entry(string settings, string mistake)
     {
         await CreateAsync(settings);

@@ -42,7 +42,7 @@ public sealed class UndeleteTests : IAsyncLifetime
     public async Task The_topic_has_its_latest_settings_and_the_printed_command_returns_what_a_shorter_retention_removed()
     {
         await _cluster.CreateOrdersAsync();
-        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1");
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1 --yes");
         await Eventually.TrueAsync(async () => await StartOfAsync() == 3);
         await _cluster.SucceedAsync("topics alter orders --config retention.ms=-1 --config max.message.bytes=5000");
         await _cluster.WriteAsync("d");
@@ -62,7 +62,7 @@ public sealed class UndeleteTests : IAsyncLifetime
     public async Task The_retention_entry_of_a_deleted_topic_names_the_undelete_that_it_needs()
     {
         await _cluster.CreateOrdersAsync();
-        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1");
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1 --yes");
         await Eventually.TrueAsync(async () => await StartOfAsync() == 3);
         var restore = $"trash restore {Assert.Single(await _cluster.EntriesAsync())} --as copy";
         await _cluster.SucceedAsync("topics delete orders");

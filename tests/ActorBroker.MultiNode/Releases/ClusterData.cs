@@ -133,7 +133,7 @@ internal sealed class ClusterData(FixtureCluster cluster)
         await Admin.AlterGroupOffsetsAsync("readers", new Dictionary<TopicPartition, Offset> { [new("mistake", 0)] = new(2) });
         await Admin.DeleteTopicAsync("mistake");
         await CreateAsync("shortened", Values, "segment.ms=500");
-        await cluster.RunToolAsync("topics", "alter", "shortened", "--config", "retention.ms=1");
+        await Admin.AlterConfigsAsync("shortened", new Dictionary<string, string> { ["retention.ms"] = "1" });
         await AwaitValuesAsync("shortened", []);
         await FixtureCluster.AwaitAsync(() => Task.FromResult(!HasUnflushedTrash(cluster.Folder)), "the trash is flushed");
     }

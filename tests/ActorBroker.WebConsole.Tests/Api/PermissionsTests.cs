@@ -30,6 +30,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
         ("CreatePartitions", "topics/w/partitions", """{"total": 2}""", "Alter Topic w"),
         ("DescribeConfigs", "topics/w/settings", null, "DescribeConfigs Topic w"),
         ("AlterConfigs", "topics/w/settings", """{"retention.ms": "86400000"}""", "AlterConfigs Topic w"),
+        ("PlanConfigs", "topics/w/settings/plan", """{"retention.ms": "1h"}""", "AlterConfigs Topic w, Describe Topic w"),
         ("Produce", "topics/w/records", """{"value": {"text": "secret"}, "partition": 0}""", "Write Topic w"),
         ("SearchRecords", "topics/w/search", "{}", "Read Topic w"),
         ("ReadRecord", "topics/w/partitions/0/records/0", null, "Read Topic w"),
@@ -130,7 +131,7 @@ public sealed class PermissionsTests(ConsoleFixture fixture)
 
         var audit = await Eventually.GetAsync(
             () => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, "topic w: done")));
-        string[] reading = ["SearchRecords", "PlanOffsets", "CheckSchema"];
+        string[] reading = ["SearchRecords", "PlanOffsets", "PlanConfigs", "PlanConnector", "CheckSchema"];
         Assert.Equal(
             RouteCases.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading),
             audit.Where(entry => entry.IsAllowed && entry.What.EndsWith(": done", StringComparison.Ordinal)).Select(entry => entry.Action));

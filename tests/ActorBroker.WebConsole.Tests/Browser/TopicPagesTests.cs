@@ -173,13 +173,15 @@ public sealed class TopicPagesTests(ConsoleFixture fixture)
         await Expect(tab.Page.Locator("dialog [role=alert]")).ToContainTextAsync("soon");
         await tab.FillAsync("Value", "7200000");
         await tab.PressAsync("Save");
-        await tab.SeeAsync("2 hours");
+        await tab.PressAsync("Save this change");
+        await tab.SeeAsync("7200000 · 2 hours");
         Assert.Contains(
             new ConfigEntry("retention.ms", "7200000", ConfigSource.Topic), await cluster.Admin.DescribeConfigsAsync("parcels"));
 
         await tab.FollowAsync("Partitions");
         await tab.PressAsync("Add partitions");
         await tab.PressAsync("Add");
+        await tab.PressAsync("Add 1 partition");
         await tab.SeeRowsAsync("Partitions", "#0", "#1");
 
         await tab.PressAsync("Delete");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 
@@ -16,7 +17,8 @@ internal static class GroupsConfigCommand
         {
             var group = context.Get(name);
             string[] reset = [.. (context.Get(deletes) ?? []).Distinct()];
-            var set = OptionFactory.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
+            var set = Quantities.SettingValuesOf(
+                OptionFactory.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)));
             if (set.Count + reset.Length > 0)
             {
                 await context.Admin.AlterGroupConfigsAsync(group, set, reset, ct: context.Cancellation);

@@ -66,6 +66,11 @@ internal static class GroupsResetCommand
                     : context.Admin.AlterGroupOffsetsAsync(group, offsets, ct: context.Cancellation));
             }
 
+            if (!context.Get(execute) && !context.IsJson && steps.Exists(step => step.From is not null))
+            {
+                await context.NoteAsync(TotalsOf(steps));
+            }
+
             if (!context.IsJson)
             {
                 var verb = members.Length == 1 ? "is" : "are";
@@ -77,6 +82,13 @@ internal static class GroupsResetCommand
 
             Print(context, steps);
         });
+    }
+
+    private static string TotalsOf(List<Step> steps)
+    {
+        return $"The group would read {Total(step => step.From - step.To)} again, and skip {Total(step => step.To - step.From)}.";
+
+        string Total(Func<Step, long?> distance) => MessageFormat.Count(steps.Sum(step => Math.Max(0, distance(step) ?? 0)), "record");
     }
 
     private static void Print(CommandContext context, List<Step> steps)

@@ -36,7 +36,7 @@ internal sealed class RecordDecoder(CommandContext context, string? url)
     public async ValueTask<byte[]?> TryDecodeAsync(byte[]? bytes, IReadOnlyList<RecordHeader> headers, bool isKey)
     {
         if (bytes is null) return null;
-        if (WindowKeys.IsPlausible(bytes)) return WindowKeys.ToJson(bytes);
+        if (isKey && WindowKeys.IsPlausible(bytes)) return WindowKeys.ToJson(bytes);
         var name = SchemaName.Of(SchemaTag.Of(bytes, headers, isKey));
         if (name == default) return null;
 
@@ -69,7 +69,7 @@ internal sealed class RecordDecoder(CommandContext context, string? url)
     public NullableBytes Decode(Record record, bool isKey)
     {
         var bytes = isKey ? record.Key : record.Value;
-        return WindowKeys.IsPlausible(bytes.Span) ? WindowKeys.ToJson(bytes.Span) : Decode(bytes, SchemaTag.Of(record, isKey));
+        return isKey && WindowKeys.IsPlausible(bytes.Span) ? WindowKeys.ToJson(bytes.Span) : Decode(bytes, SchemaTag.Of(record, isKey));
     }
 
     private NullableBytes Decode(NullableBytes bytes, SchemaTag tag)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Administration;
 using ActorBroker.Backup.Trash;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
@@ -13,7 +14,8 @@ internal static class TopicsAlterCommand
     public static Command Create(CliIo io)
     {
         var name = SharedOptions.Topic();
-        var sets = OptionFactory.Many("--config", "A setting and its new value; may be repeated.", "NAME=VALUE");
+        var sets = OptionFactory.Many(
+            "--config", "A setting and its new value, such as retention.ms=7d or retention.bytes=10GiB; may be repeated.", "NAME=VALUE");
         var deletes = OptionFactory.Many("--delete-config", "Reset a setting to its default; may be repeated.", "NAME");
         var replicas = OptionFactory.Number(
             "--replication-factor", "Replicas per partition; the cluster places them.", "N", 1, short.MaxValue);
@@ -21,11 +23,13 @@ internal static class TopicsAlterCommand
         var purge = OptionFactory.Flag(
             "--purge", "Erase what a shortened retention removes or has removed, instead of keeping it in the trash.");
         const string Description = "Change the settings of a topic, and its replication factor.";
-        return new Command("alter", Description) { name, sets, deletes, replicas, wait, purge }.WithAction(io, async context =>
+        var command = new Command("alter", Description) { name, sets, deletes, replicas, wait, purge, Confirmation.Yes };
+        return command.WithAction(io, async context =>
         {
             var topic = context.Get(name);
             string[] reset = context.Get(deletes) ?? [];
-            var set = OptionFactory.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
+            var set = Quantities.SettingValuesOf(
+                OptionFactory.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)));
             await KeyPlacement.CompleteAsync(context, topic, set);
             KeyValuePair<string, string?>[] changes =
             [
@@ -43,6 +47,7 @@ internal static class TopicsAlterCommand
                 throw new UsageException("there is nothing to wait for: --wait goes with --replication-factor");
             }
 
+            await ConfirmAsync(context, topic, set, reset, context.Get(purge));
             if (changes.Length > 0) await context.Admin.AlterConfigsAsync(topic, set, reset, ct: context.Cancellation);
             if (context.Get(purge)) await context.Admin.PurgeRetentionAsync([topic], context.Cancellation);
             if (factor is { } wanted) await ReplicateAsync(context, topic, wanted, context.Get(wait));
@@ -57,6 +62,18 @@ internal static class TopicsAlterCommand
 
             context.Report($"changed topic {topic}: {string.Join(", ", sentences)}", json);
         });
+    }
+
+    private static async Task ConfirmAsync(
+        CommandContext context, string topic, Dictionary<string, string> set, string[] reset, bool isPurged)
+    {
+        var effect = await SettingsEffect.OfAsync(
+            context.Admin, topic, set, reset, () => context.TrashRetentionAsync(topic, isPurged), context.Cancellation);
+        if (effect.Sentences is []) return;
+
+        // A script that says --purge means to erase records.
+        var text = string.Join(' ', effect.Sentences);
+        await (effect.RemovesRecords && (context.CanAsk() || !isPurged) ? context.ConfirmAsync(text) : context.NoteAsync(text));
     }
 
     private static async Task ReplicateAsync(CommandContext context, string topic, int factor, bool mustWait)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 
@@ -16,12 +17,12 @@ internal static class TopicsCreateCommand
         var replicas = OptionFactory.Number(
             "--replication-factor", "Replicas per partition. Default: the broker's setting.", "N", 1, short.MaxValue);
         var configs = OptionFactory.Many(
-            "--config", "A setting of the topic, such as retention.ms=3600000; may be repeated.", "NAME=VALUE");
+            "--config", "A setting of the topic, such as retention.ms=12h; may be repeated.", "NAME=VALUE");
         var ifAbsent = OptionFactory.Flag("--if-not-exists", "Succeed if the topic already exists.");
         return new Command("create", "Create a topic.") { name, partitions, replicas, configs, ifAbsent }.WithAction(io, async context =>
         {
             var topic = context.Get(name);
-            var settings = OptionFactory.Settings("--config", context.Get(configs));
+            var settings = Quantities.SettingValuesOf(OptionFactory.Settings("--config", context.Get(configs)));
             var isNew = true;
             try
             {

@@ -20,7 +20,7 @@ public sealed class RowExpiryTests
 
         Assert.Equal(["ancient", "old", "recent"], await it.KeysAsync());
 
-        (await it.RunAsync($"topics alter {Topic} --config table.retention.ms={TimeSpan.FromDays(30).TotalMilliseconds}")).Ok();
+        (await it.RunAsync($"topics alter {Topic} --config table.retention.ms=30d --yes")).Ok();
 
         await it.Harness.AwaitEntryAsync(Topic, "rows", "1");
         it.Clock.Skip(TimeSpan.FromHours(25));
@@ -64,7 +64,7 @@ public sealed class RowExpiryTests
     }
 
     [Theory]
-    [InlineData("0"), InlineData("-2"), InlineData("30d")]
+    [InlineData("0"), InlineData("-2"), InlineData("30ms")]
     public async Task A_retention_that_cannot_be_meant_is_refused(string value)
     {
         await using var it = await StartAsync();
