@@ -95,7 +95,8 @@ internal static class NodeHost
         BrokerNode? node = null;
         try
         {
-            node = await BrokerNode.StartAsync(options with { Prepare = BeginListening }, giveUp.Token).ConfigureAwait(false);
+            options = options with { Prepare = BeginListening, Joining = peers => listening = ShowAsync(listening, peers) };
+            node = await BrokerNode.StartAsync(options, giveUp.Token).ConfigureAwait(false);
             return (node, await listening.ConfigureAwait(false));
         }
         catch
@@ -117,6 +118,13 @@ internal static class NodeHost
             listening = Task.Run(() => ListenAsync(settings), CancellationToken.None);
 #pragma warning restore RS0030
             return Task.CompletedTask;
+        }
+
+        static async Task<NodePorts> ShowAsync(Task<NodePorts> opening, Membership.AbsentPeers peers)
+        {
+            var ports = await opening.ConfigureAwait(false);
+            ports.Http?.AbsentPeers = peers;
+            return ports;
         }
 
         async Task<NodePorts> ListenAsync(BrokerSettings settings)

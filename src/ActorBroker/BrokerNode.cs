@@ -191,6 +191,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
             var node = Start(system, settings, data, listeners, security, options);
             var starting = node._broker.Ask<BrokerReady>(new AwaitReady(), StartTimeout, cancellationToken);
+            options.Joining?.Invoke(new(Akka.Cluster.Cluster.Get(system), settings.NodeId, peers.Select(peer => peer.Node), starting));
             if (await Task.WhenAny(starting, node.Ended).ConfigureAwait(false) == node.Ended)
             {
                 if (!node.WasExpelled || node.Failure is not null)

@@ -42,6 +42,9 @@ public sealed record BrokerNodeOptions
     /// <summary>Called with the settings before startup. An exception aborts the start.</summary>
     internal Func<BrokerSettings, Task>? Prepare { get; init; }
 
+    /// <summary>Called each time the node begins to wait for its cluster.</summary>
+    internal Action<Membership.AbsentPeers>? Joining { get; init; }
+
     /// <summary>Reads the host program's settings. An invalid one aborts the start, like a node setting.</summary>
     internal Action<Akka.Configuration.Config>? ReadMore { get; init; }
 

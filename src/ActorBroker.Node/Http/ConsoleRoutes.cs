@@ -32,6 +32,11 @@ internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsy
         return response.WriteAsync(refusal.Message, context.RequestAborted);
     }
 
+    public static Task ShowPageWhileStartingAsync(HttpContext context) => StartingConsole.ShowPageAsync(context);
+
+    public static Task RefuseWhileStartingAsync(HttpContext context, Membership.AbsentPeers? peers) =>
+        Api.RefuseAsync(context, StartingConsole.RefusalOf(peers));
+
     public Task ShowPageAsync(HttpContext context) => _console.Value.ShowPageAsync(context);
 
     public Task SignOnAsync(HttpContext context) => _console.Value.SignOnAsync(context);

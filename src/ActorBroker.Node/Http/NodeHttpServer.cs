@@ -61,6 +61,13 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         set => Volatile.Write(ref _apis, value);
     }
 
+    /// <summary>What the console shows until the node is ready.</summary>
+    public Membership.AbsentPeers? AbsentPeers
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <returns>Null if the HTTP port is disabled.</returns>
     /// <exception cref="NodeStartException">The port cannot be used.</exception>
     public static async Task<NodeHttpServer?> StartAsync(BrokerSettings settings)
@@ -126,7 +133,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
             WhenReady(CatalogRoutes.Api, (apis, context) => apis.Catalog.ServeAsync(context)));
         if (_settings.HttpHasConsole)
         {
-            routes.Map("/api/{**rest}", WhenReady(ConsoleRoutes.Api, (apis, context) => apis.Console.ServeAsync(context)));
+            routes.Map("/api/{**rest}", ServeConsoleAsync);
 
             // Other sites may link to pages, which hold no data and cannot be framed.
             all.MapGet("/", ShowPageAsync);
@@ -142,7 +149,11 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         routes.Map("/{**rest}", context => HttpApi.Data.RefuseAsync(context, HttpRefusal.NotFound("There is no such route.")));
     }
 
-    private Task ShowPageAsync(HttpContext context) => Apis?.Console.ShowPageAsync(context) ?? ConsoleRoutes.ShowNotReadyAsync(context);
+    private Task ServeConsoleAsync(HttpContext context) =>
+        Apis?.Console.ServeAsync(context) ?? ConsoleRoutes.RefuseWhileStartingAsync(context, AbsentPeers);
+
+    private Task ShowPageAsync(HttpContext context) =>
+        Apis?.Console.ShowPageAsync(context) ?? ConsoleRoutes.ShowPageWhileStartingAsync(context);
 
     private Task SignOnAsync(HttpContext context) => Apis?.Console.SignOnAsync(context) ?? ConsoleRoutes.ShowNotReadyAsync(context);
 
