@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace ActorBroker.Messages;
 
 /// <summary>An ACL operation. Values are the Kafka protocol's codes (KIP-11).</summary>
@@ -38,7 +36,7 @@ public enum ResourceKind : sbyte
 /// <summary>An ACL that allows or denies a principal an operation on a resource. Deny takes precedence (KIP-11, KIP-290).</summary>
 /// <param name="Name">The resource name, or its prefix if <paramref name="IsPrefix"/> is set. <see cref="Everything"/> matches all.</param>
 /// <param name="Principal"><c>User:alice</c>, or <see cref="AllUsers"/>.</param>
-/// <param name="Host">The client's address. <see cref="Everything"/> matches all.</param>
+/// <param name="Host">The client's address, or a range such as <c>10.0.7.0/24</c>. <see cref="Everything"/> matches all.</param>
 public sealed record AccessRule(
     ResourceKind Resource, string Name, bool IsPrefix, string Principal, string Host, AccessOperation Operation, bool IsAllowed)
 {
@@ -100,23 +98,19 @@ public sealed record AccessRule(
             return $"'{Truncated(Principal)}' is not a principal: write {UserPrefix}NAME, or {AllUsers} for all users";
         }
 
-        return Host != Everything && !IPAddress.TryParse(Host, out _)
-            ? $"'{Truncated(Host)}' is not an IP address: give one, or {Everything} for all hosts"
-            : null;
-
-        static string Truncated(string text) => text.Length > LengthMax ? text[..LengthMax] : text;
+        return FindHostProblem();
     }
 
-    /// <summary>Returns this ACL with its host address in canonical form.</summary>
+    /// <summary>Returns this ACL with its host address in canonical form. A range stays as it is written.</summary>
     public AccessRule Normalized() => this with { Host = Normalized(Host) };
 
     /// <summary>Returns the canonical form that nodes use for client addresses.</summary>
-    public static string Normalized(string host) =>
-        IPAddress.TryParse(host, out var address) ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : host;
+    public static string Normalized(string host) => AddressRanges.OfClient(host)?.ToString() ?? host;
 
     /// <summary>Whether the ACL matches the principal and host.</summary>
     public bool IsAbout(string principal, string host) =>
-        (Principal == AllUsers || Principal == principal) && (Host == Everything || Host == host);
+        (Principal == AllUsers || Principal == principal) && (Host == Everything || Host == host
+            || (AddressRanges.OfClient(host) is { } address && AddressRanges.Parse(Host)?.Contains(address) == true));
 
     /// <summary>Whether the ACL matches the named resource of its resource type.</summary>
     public bool Names(string resource) =>
@@ -137,4 +131,10 @@ public sealed record AccessRule(
 
     public override string ToString() =>
         $"{Principal} from {Host} {(IsAllowed ? "may" : "must not")} {Operation} {Resource} {Name}{(IsPrefix ? Everything : "")}";
+
+    internal string? FindHostProblem() => Host != Everything && AddressRanges.Parse(Host) is null
+        ? $"'{Truncated(Host)}' is not an IP address or range: write 10.0.0.7, 10.0.7.0/24, fd00::/8, or {Everything} for all hosts"
+        : null;
+
+    private static string Truncated(string text) => text.Length > LengthMax ? text[..LengthMax] : text;
 }

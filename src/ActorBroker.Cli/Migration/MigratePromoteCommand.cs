@@ -140,10 +140,10 @@ internal static class MigratePromoteCommand
             selected = [.. (await source.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).Where(options.Selects)];
             notes.AddRange(await MigrationPlan.OmissionsAsync(source, context.Admin, ct));
             var (access, owners) = (new AccessSync(source, context.Admin), AccessSync.StateIn(status));
-            if (link.Settings.GetValueOrDefault("acls") is not ("off" or "false")
-                && await Task.WhenAll(access.SyncAclsAsync(owners, ct), access.SyncQuotasAsync(owners, ct)).OrNullAsync() is null)
+            if (link.Settings.GetValueOrDefault("acls") is not ("off" or "false"))
             {
-                notes.Add("could not copy the last changes of ACLs and quotas");
+                var copied = await Task.WhenAll(access.SyncAclsAsync(owners, ct), access.SyncQuotasAsync(owners, ct)).OrNullAsync();
+                notes.AddRange(copied?.SelectMany(ClusterLink.OmissionsIn) ?? ["could not copy the last changes of ACLs and quotas"]);
             }
         }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Cli.Commands.Security;
 using ActorBroker.Client;
+using ActorBroker.Client.Links;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Migration;
@@ -50,16 +51,30 @@ internal static class MigrationObstacles
             .Select(topic => topic.Name),
         "not copied: topics whose names begin with __: {0}");
 
-    public static IEnumerable<string> OfAcls(IEnumerable<AccessRule> rules) =>
-        from rule in rules
-        let reason = GroupAcls.IsForGroup(rule) ? "groups come only from tokens, by broker.security.oauth.groups-claim"
-            : !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? "only users and groups are enforced here"
-            : !Enum.IsDefined(rule.Resource) || !Enum.IsDefined(rule.Operation) ? "there are no delegation tokens or two-phase commits"
-            : null
-        where reason is not null
-        let effect = GroupAcls.IsForGroup(rule) ? "no effect on other clients" : "no effect"
-        select $"differs: {reason}, so this ACL has {effect}: {rule.Principal} from {rule.Host} {(rule.IsAllowed ? "may" : "must not")} "
-            + $"{AclSyntax.NameOf(rule.Operation)} {AclSyntax.NameOf(rule.Resource)} {rule.Name}{(rule.IsPrefix ? "*" : "")}";
+    /// <param name="here">The target's broker settings, which say whether it knows groups.</param>
+    public static IEnumerable<string> OfAcls(IReadOnlyList<AccessRule> rules, Dictionary<string, string> here)
+    {
+        var whyNoGroups = here.GetValueOrDefault(GroupAcls.IgnoredSetting) is [_, ..] why ? why : null;
+        var refused = rules.Distinct().Select(rule => (Rule: rule, Why: AclChecks.WhyUnmatchable(rule, whyNoGroups)))
+            .Where(each => each.Why is not null).ToDictionary(each => each.Rule, each => each.Why!);
+        foreach (var rule in rules)
+        {
+            var shown = $"{rule.Principal} from {rule.Host} {(rule.IsAllowed ? "may" : "must not")} {AclSyntax.NameOf(rule.Operation)} "
+                + $"{AclSyntax.NameOf(rule.Resource)} {rule.Name}{(rule.IsPrefix ? "*" : "")}";
+            if ((refused.GetValueOrDefault(rule) ?? AccessSync.WhyWithheld(rule, refused.Keys)) is { } reason)
+            {
+                yield return $"not copied: the ACL {shown}: {reason}";
+            }
+            else if (GroupAcls.IsForGroup(rule))
+            {
+                yield return $"differs: groups come only from tokens, so this ACL has no effect on other clients: {shown}";
+            }
+            else if (!Enum.IsDefined(rule.Resource) || !Enum.IsDefined(rule.Operation))
+            {
+                yield return $"differs: there are no delegation tokens or two-phase commits, so this ACL has no effect: {shown}";
+            }
+        }
+    }
 
     public static IEnumerable<string> OfNodeSettings(Dictionary<string, string> there, Dictionary<string, string> here)
     {

@@ -122,10 +122,11 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
     private async Task CountGroupsAndAccessAsync(CancellationToken ct)
     {
         await AddCountNoteAsync("group", async () => (await new GroupSync(source, target, options).ListAsync(ct)).Length);
+        var settingsHere = await MigrationObstacles.NodeSettingsAsync(target, ct);
         await AddCountNoteAsync("ACL", async () =>
         {
             var rules = await AccessSync.ListAclsAsync(source, ct);
-            Notes.AddRange(MigrationObstacles.OfAcls(rules));
+            Notes.AddRange(MigrationObstacles.OfAcls(rules, settingsHere));
             return rules.Count;
         });
         await AddCountNoteAsync("quota", () => CountQuotasAsync(ct));
@@ -135,8 +136,7 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
             ? $"to copy: the schemas in {schemas}, with their ids"
             : $"no schemas found: if they are in another topic than {MigrateCommand.SchemasTopic}, give `start` --set schemas=TOPIC");
         Notes.AddRange(MigrationObstacles.OfTopics(topics));
-        Notes.AddRange(MigrationObstacles.OfNodeSettings(
-            await MigrationObstacles.NodeSettingsAsync(source, ct), await MigrationObstacles.NodeSettingsAsync(target, ct)));
+        Notes.AddRange(MigrationObstacles.OfNodeSettings(await MigrationObstacles.NodeSettingsAsync(source, ct), settingsHere));
         Notes.AddRange(await OmissionsAsync(source, target, ct));
     }
 

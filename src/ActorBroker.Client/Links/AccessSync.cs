@@ -52,24 +52,36 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
     }
 
     /// <summary>Adds deny rules first, so that no allow rule is in force without its exceptions.</summary>
-    /// <returns>The rules that the cluster does not support, and why.</returns>
+    /// <returns>The rules that the cluster refuses or that are withheld, and why.</returns>
     public static async Task<Dictionary<AccessRule, string>> AddAclsAsync(
-        BrokerAdmin admin, IEnumerable<AccessRule> rules, CancellationToken ct)
+        BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, CancellationToken ct)
     {
         Dictionary<AccessRule, string> refused = [];
-        foreach (var some in rules.OrderBy(rule => rule.IsAllowed).Chunk(RulesPerRequest))
+        await AddAsync(rules.Where(rule => !rule.IsAllowed));
+        AddWithheld(rules, refused);
+        await AddAsync([.. rules.Where(rule => rule.IsAllowed && !refused.ContainsKey(rule))]);
+        return refused;
+
+        async Task AddAsync(IEnumerable<AccessRule> wanted)
         {
-            foreach (var rule in await WhyInvalidAsync(admin.CreateAclsAsync(some, ct: ct)) is null ? [] : some)
+            foreach (var some in wanted.Chunk(RulesPerRequest))
             {
-                if (await WhyInvalidAsync(admin.CreateAclsAsync([rule], ct: ct)) is { } reason)
+                foreach (var rule in await WhyInvalidAsync(admin.CreateAclsAsync(some, ct: ct)) is null ? [] : some)
                 {
-                    refused[rule] = reason;
+                    if (await WhyInvalidAsync(admin.CreateAclsAsync([rule], ct: ct)) is { } reason)
+                    {
+                        refused[rule] = reason;
+                    }
                 }
             }
         }
-
-        return refused;
     }
+
+    /// <summary>Why an allow rule would grant more without the refused rules; null if it would not.</summary>
+    public static string? WhyWithheld(AccessRule rule, IEnumerable<AccessRule> refused) =>
+        rule.IsAllowed && refused.FirstOrDefault(deny => !deny.IsAllowed && AclChecks.Limits(deny, rule)) is { } limit
+            ? $"it would grant more without the refused ACL '{limit}'. Resolve that refusal, or add the allow here yourself"
+            : null;
 
     /// <returns>Null if the change succeeded.</returns>
     public static async Task<string?> WhyInvalidAsync(Task change)
@@ -102,14 +114,19 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
         var waitsForDeny = missing.Any(rule => !rule.IsAllowed && !MayCreate(before, KeyOf(rule)));
         var created = missing.Where(rule => MayCreate(before, KeyOf(rule)) && !(waitsForDeny && rule.IsAllowed)).ToHashSet();
         var refused = await AddAclsAsync(target, created, ct);
+
+        // The link takes back the allow rules that it copied before the source got a deny rule that this cluster refuses.
+        AddWithheld(there.Intersect(here).Where(rule => IsCreated(before, KeyOf(rule))), refused);
         var removed = here.Except(there).ToList();
-        foreach (var some in removed.Where(rule => IsCreated(before, KeyOf(rule))).OrderBy(rule => !rule.IsAllowed).Chunk(RulesPerRequest))
+        var unwanted = removed.Where(rule => IsCreated(before, KeyOf(rule))).Concat(refused.Keys.Intersect(here));
+        foreach (var some in unwanted.OrderBy(rule => !rule.IsAllowed).Chunk(RulesPerRequest))
         {
             await target.DeleteAclsAsync(some, ct: ct);
         }
 
-        var status = there.DistinctBy(KeyOf).ToDictionary(KeyOf, rule => here.Contains(rule) ? OwnerOf(before, KeyOf(rule))
-            : created.Contains(rule) ? StatusOf(refused.GetValueOrDefault(rule))
+        var status = there.DistinctBy(KeyOf).ToDictionary(KeyOf, rule => refused.TryGetValue(rule, out var why) ? StatusOf(why)
+            : here.Contains(rule) ? OwnerOf(before, KeyOf(rule))
+            : created.Contains(rule) ? Copied
             : Announce());
         return WithUncertainRemovals(status, before, removed.Select(KeyOf));
     }
@@ -142,6 +159,15 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
         return WithUncertainRemovals(status, before, removed);
     }
 
+    private static void AddWithheld(IEnumerable<AccessRule> rules, Dictionary<AccessRule, string> refused)
+    {
+        AccessRule[] denies = [.. refused.Keys.Where(rule => !rule.IsAllowed)];
+        foreach (var rule in rules)
+        {
+            if (WhyWithheld(rule, denies) is { } why) refused[rule] = why;
+        }
+    }
+
     private static bool IsCreated(IReadOnlyDictionary<string, string> before, string key) =>
         before.GetValueOrDefault(key) is Copied or Announced;
 
@@ -170,5 +196,5 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
 
     private static string KeyOf(AccessRule rule) => LinkEntries.Acls[$"{rule}"].Name;
 
-    private static string StatusOf(string? refusal) => refusal is null ? Copied : ClusterLink.NotCopied + refusal;
+    private static string StatusOf(string refusal) => ClusterLink.NotCopied + refusal;
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorBroker.Client;
+using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
@@ -31,12 +32,19 @@ internal static class QuotasApi
             throw Refusal.BadRequest($"A name has at most {NameLengthMax} characters.");
         }
 
-        QuotaEntity[] entity = [.. quota.Entity.Select(part => new QuotaEntity(part.Key, part.Value))];
+        QuotaEntity[] entity = [.. quota.Entity.Select(part => PartOf(call, part.Key, part.Value))];
         var set = quota.Limits.Where(limit => limit.Value is not null).ToDictionary(limit => limit.Key, limit => limit.Value!.Value);
         call.Details =
             $"{NameOf(entity)}: {string.Join(", ", quota.Limits.Select(limit => $"{limit.Key}={limit.Value ?? (object)"(none)"}"))}";
         return call.Admin.AlterQuotaAsync(entity, set, [.. quota.Limits.Keys.Except(set.Keys)], ct: call.Ct);
     }
+
+    /// <summary>A user may be written as in an ACL. A name that has a quota is meant as it is listed, so that the quota can be
+    /// removed.</summary>
+    private static QuotaEntity PartOf(ApiCall call, string type, string? name) =>
+        type == "user" && name is not null && !call.Image.Quotas.Keys.Any(stored => stored.Parts().Contains(new(type, name)))
+            ? new(type, Principals.QuotaUserOf(name))
+            : new(type, name);
 
     private static string NameOf(IEnumerable<QuotaEntity> entity) => string.Join(", ", entity);
 }

@@ -22,7 +22,7 @@ internal sealed record Acl(
     [property: Description("Kafka's name, such as Read, DescribeConfigs or All.")] string Operation,
     bool IsPrefix = false,
     bool IsAllowed = true,
-    string Host = AccessRule.Everything);
+    [property: Description("An IP address, a range such as 10.0.7.0/24, or * for all.")] string Host = AccessRule.Everything);
 
 internal sealed record AclRow(Acl Acl, [property: Description("Why the ACL may not have the intended effect.")] string? Warning);
 
@@ -36,7 +36,7 @@ internal static class SecurityApi
     public static async Task<Page<UserRow>> ListUsersAsync(ApiCall call)
     {
         var users = await call.Admin.ListUsersAsync(ct: call.Ct);
-        var superUsers = AccessOf(call).SuperUsers.Select(NameOf).ToHashSet();
+        var superUsers = AccessOf(call).SuperUsers.Select(Principals.UserOf).ToHashSet();
         return call.PageOf(
             users.Keys.Union(superUsers).Where(call.Filter()).Order(StringComparer.Ordinal),
             name => new UserRow(name, users.GetValueOrDefault(name) ?? [], superUsers.Contains(name)));
@@ -44,7 +44,8 @@ internal static class SecurityApi
 
     public static Task SetPasswordAsync(ApiCall call, NewPassword given) =>
         given.Password.Length == 0 ? throw Refusal.BadRequest("The password is empty.")
-        : NameOf(call["user"]) != call["user"] ? throw Refusal.BadRequest($"Give the user's name without {AccessRule.UserPrefix}")
+        : Principals.UserOf(call["user"]) != call["user"]
+            ? throw Refusal.BadRequest($"Give the user's name without {AccessRule.UserPrefix}")
         : call.Admin.SetPasswordAsync(call["user"], given.Password, ct: call.Ct);
 
     public static Task DeleteUserAsync(ApiCall call) => call.Admin.RemoveUserAsync(call["user"], ct: call.Ct);
@@ -59,17 +60,17 @@ internal static class SecurityApi
             new(rule.Principal, $"{rule.Resource}", rule.Name, $"{rule.Operation}", rule.IsPrefix, rule.IsAllowed, rule.Host),
             (access with { IsOn = true }).WhyIneffective(rule) ?? (GroupAcls.IsForGroup(rule) ? null : WarningAbout(rule.Principal)))));
 
-        string? WarningAbout(string principal) => NameOf(principal) is AccessRule.Everything or ClientPermissions.Anonymous
-            || call.Image.Users.ContainsKey(NameOf(principal)) || access.SuperUsers.Contains(principal)
+        string? WarningAbout(string principal) => Principals.UserOf(principal) is AccessRule.Everything or ClientPermissions.Anonymous
+            || call.Image.Users.ContainsKey(Principals.UserOf(principal)) || access.SuperUsers.Contains(principal)
             ? null
             : "no such SCRAM user: it matches only a certificate or token of that name";
     }
 
     public static Task CreateAclsAsync(ApiCall call, Acl[] acls)
     {
-        var rules = RulesOf(call, acls);
+        var rules = RulesOf(call, acls, Principals.Parse);
         var whyIgnored = AccessOf(call).WhyGroupsAreIgnored;
-        var problems = rules.Select(rule => GroupAcls.FindProblem(rule, whyIgnored) ?? WildcardIn(rule));
+        var problems = rules.Select(rule => WildcardIn(rule) ?? AclChecks.WhyIneffective(rule, whyIgnored));
         return problems.OfType<string>().FirstOrDefault() is { } problem
             ? throw Refusal.BadRequest($"No ACL was added: {problem}.")
             : call.Admin.CreateAclsAsync(rules, ct: call.Ct);
@@ -81,25 +82,24 @@ internal static class SecurityApi
 
     public static async Task DeleteAclsAsync(ApiCall call, Acl[] acls)
     {
-        if (await call.Admin.DeleteAclsAsync(RulesOf(call, acls), ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
+        // A stored principal is meant as it is listed, even if it could not be added now.
+        var stored = call.Image.Access.Rules.Select(rule => rule.Principal).ToHashSet();
+        var rules = RulesOf(call, acls, principal => stored.Contains(principal) ? principal : Principals.Parse(principal));
+        if (await call.Admin.DeleteAclsAsync(rules, ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
     }
 
     private static AccessSettings AccessOf(ApiCall call) => call.Services.Host.Node.Clients.Access;
 
-    private static string NameOf(string principal) =>
-        principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? principal[AccessRule.UserPrefix.Length..] : principal;
-
-    private static AccessRule[] RulesOf(ApiCall call, Acl[] acls)
+    private static AccessRule[] RulesOf(ApiCall call, Acl[] acls, Func<string, string> principalOf)
     {
         if (acls.Length is 0 or > AclsAtOnceMax || acls.Contains(null)) throw Refusal.BadRequest($"Give 1 to {AclsAtOnceMax} ACLs.");
-        var rules = Array.ConvertAll(acls, RuleOf);
+        var rules = Array.ConvertAll(acls, acl => RuleOf(acl, principalOf(acl.Principal)));
         call.Details = string.Join("; ", rules.AsEnumerable());
         return rules;
     }
 
-    private static AccessRule RuleOf(Acl acl)
+    private static AccessRule RuleOf(Acl acl, string principal)
     {
-        var principal = acl.Principal.Contains(':', StringComparison.Ordinal) ? acl.Principal : AccessRule.UserPrefix + acl.Principal;
         var rule = new AccessRule(
             Parse<ResourceKind>(acl.Resource), acl.Name, acl.IsPrefix, principal, acl.Host, Parse<AccessOperation>(acl.Operation),
             acl.IsAllowed);

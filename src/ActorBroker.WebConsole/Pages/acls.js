@@ -40,7 +40,7 @@ export function addAcls(view) {
       row(
         field('User', input('principal', { required: true, placeholder: 'a name, Group:NAME, or * for all' })),
         field('Permission', select('permission', [['allow', 'Allow'], ['deny', 'Deny']])),
-        field('Host', input('host', { placeholder: 'any IP address' }))),
+        field('Host', input('host', { placeholder: 'any, 10.0.0.7 or 10.0.7.0/24' }))),
       row(field('Resource', select('resource', Object.keys(operations).map(each => [each, each]), 'Topic', { onchange: event => showFor(event.target.value) })), name),
       choices,
       h('small', 'A producer needs Write on its topic. A consumer needs Read on its topic and its group. Deny overrides allow.'),
@@ -48,7 +48,7 @@ export function addAcls(view) {
     async act({ principal, permission, host, resource, name: given }, form) {
       const pattern = resource === 'Cluster' ? 'kafka-cluster' : given.trim();
       const isPrefix = /.\*$/.test(pattern);
-      const acl = { principal: principal.trim(), resource, name: isPrefix ? pattern.slice(0, -1) : pattern, isPrefix, isAllowed: permission === 'allow', host: host || '*' };
+      const acl = { principal: principal.trim(), resource, name: isPrefix ? pattern.slice(0, -1) : pattern, isPrefix, isAllowed: permission === 'allow', host: host.trim() || '*' };
       const acls = new FormData(form).getAll('operation').map(operation => ({ ...acl, operation }));
       if (!acls.length) throw new Error('Choose at least one operation.');
       await send('POST', 'acls', acls);

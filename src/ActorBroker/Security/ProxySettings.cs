@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Security;
@@ -42,10 +43,7 @@ internal sealed record ProxySettings(IReadOnlyList<IPNetwork> Trusted, string? O
     private static IPNetwork ParseNetwork(string text)
     {
         const string Key = "broker.http.proxies";
-        var (isRange, isV6) = (text.Contains('/', StringComparison.Ordinal), text.Contains(':', StringComparison.Ordinal));
-
-        // The parser would take 10.1 for 10.0.0.1.
-        if (!IPNetwork.TryParse(isRange ? text : $"{text}/{(isV6 ? 128 : 32)}", out var network) || (!isV6 && text.Split('.').Length != 4))
+        if (AddressRanges.Parse(text) is not { } network)
         {
             throw new SettingsException(Key, $"{Key} has {text}, which is neither an IP address nor a range such as 10.0.7.0/24.");
         }

@@ -1,5 +1,4 @@
 using ActorBroker.Cli.Tests.Support;
-using ActorBroker.Client;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Tests.Commands;
@@ -10,6 +9,8 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     [Theory]
     [InlineData("acls deny Group:devs all --topic t")]
     [InlineData("acls deny shop all --topic a,b")]
+    [InlineData("acls deny shop all --topic t --from 10.0.7/24")]
+    [InlineData("acls deny User:User:shop all --topic t")]
     [InlineData("acls deny shop all --topic *-eu")]
     public async Task Acl_that_can_never_match_is_a_usage_error(string line) => (await RunAsync(line)).FailedWith(2);
 
@@ -39,25 +40,53 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
         Assert.Matches("only 1 of these 2 ACLs existed", (await RunAsync($"acls remove {verb} read,write --topic t*{flag}")).Ok().Error);
     }
 
-    [Theory]
-    [InlineData("User:CN=billing", "certificate-user = subject")]
-    [InlineData("bill*", "is no wildcard")]
-    public async Task Principal_that_looks_like_a_subject_or_a_pattern_comes_with_advice(string principal, string advice) =>
-        Assert.Matches(advice, (await RunAsync($"acls deny {principal} all --topic t")).Ok().Error);
+    [Fact]
+    public async Task Principal_that_looks_like_a_pattern_comes_with_advice() =>
+        Assert.Matches("is no wildcard", (await RunAsync("acls deny bill* all --topic t")).Ok().Error);
+
+    [Fact]
+    public async Task Acl_for_a_subject_needs_the_setting_that_its_refusal_names()
+    {
+        await using var node = await BrokerNode.StartAsync(new() { Set = ["broker.security.certificate-user=subject"] });
+
+        var refused = await RunAsync("acls deny User:CN=billing all --topic t");
+
+        refused.FailedWith(1);
+        Assert.Matches("certificate-user = subject", refused.Error);
+        (await CliRun.OfAsync("acls", "deny", "User:CN=billing", "all", "--topic", "t", "-b", node.Bootstrap)).Ok();
+    }
 
     [Theory]
     [InlineData("Group:devs")]
     [InlineData("User:User:shop")]
     public async Task Stored_acl_that_matches_no_user_is_listed_in_full_and_can_be_removed(string principal)
     {
-        using var admin = new BrokerAdmin(new AdminOptions([broker.Bootstrap]));
-        await admin.CreateAclsAsync([new(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, IsAllowed: false)]);
+        await using var node = await BrokerNode.StartAsync();
+        await EarlierAcls.StoreAsync(node, new AccessRule(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, false));
 
-        var listed = (await RunAsync($"acls list --user {principal}")).Ok();
+        var listed = (await CliRun.OfAsync("acls", "list", "--user", principal, "-b", node.Bootstrap)).Ok();
 
         Assert.StartsWith(principal, listed.Lines[1], StringComparison.Ordinal);
         Assert.Matches($"{principal}.* has no effect", listed.Error);
-        (await RunAsync($"acls remove {principal} all --topic t --denied")).Ok();
+        (await CliRun.OfAsync("acls", "remove", principal, "all", "--topic", "t", "--denied", "-b", node.Bootstrap)).Ok();
+    }
+
+    [Fact]
+    public async Task Acl_takes_a_range()
+    {
+        (await RunAsync("acls deny ranged all --topic t --from 10.0.7.0/24")).Ok();
+
+        Assert.EndsWith("10.0.7.0/24", (await RunAsync("acls list --user ranged")).Ok().Lines[1], StringComparison.Ordinal);
+        (await RunAsync("acls remove ranged all --topic t --from 10.0.7.0/24 --denied")).Ok();
+    }
+
+    [Fact]
+    public async Task Quota_for_all_users_is_the_default_and_one_for_a_group_is_refused()
+    {
+        (await RunAsync("quotas set user=User:* producer_byte_rate=1000000")).Ok();
+
+        (await RunAsync("quotas remove user")).Ok();
+        Assert.Matches("cannot name a group", (await RunAsync("quotas set user=Group:devs producer_byte_rate=1")).Error);
     }
 
     [Fact]
@@ -96,7 +125,7 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
 
         Assert.Matches("oauth.groups-claim", (await RunAsync("acls deny Group:devs all --topic t")).Error);
         Assert.Empty((await DenyAsync("Group:devs")).Ok().Error);
-        Assert.Matches("write Group:NAME", (await DenyAsync("group:devs")).Ok().Error);
+        Assert.StartsWith("Group:devs ", (await DenyAsync("group:devs")).Ok().Output, StringComparison.Ordinal);
         (await DenyAsync("Group:*")).FailedWith(2);
 
         Task<CliRun> DenyAsync(string who) => CliRun.OfAsync("acls", "deny", who, "all", "--topic", "t", "--bootstrap", node.Bootstrap);

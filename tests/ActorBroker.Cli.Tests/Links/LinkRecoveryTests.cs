@@ -230,7 +230,7 @@ public sealed class LinkRecoveryTests(LinkFixture fixture) : IClassFixture<LinkF
         Assert.Contains("topics whose names begin with __: __mine", plan.Ok().Output);
         Assert.Contains("not copied: share groups workers", plan.Output);
         Assert.Contains("(KIP-1071): app.", Assert.Single(MigrationObstacles.OfGroups([new("app", "streams", "Stable", "Streams")])));
-        Assert.EndsWith("may create-tokens user User:ann", Assert.Single(MigrationObstacles.OfAcls([token])));
+        Assert.EndsWith("may create-tokens user User:ann", Assert.Single(MigrationObstacles.OfAcls([token], [])));
         Assert.Contains("transaction.max.timeout.ms is 900000 here, and 3600000", Assert.Single(MigrationObstacles.OfNodeSettings(
             new() { ["transaction.max.timeout.ms"] = "3600000" }, new() { ["transaction.max.timeout.ms"] = "900000" })));
     }

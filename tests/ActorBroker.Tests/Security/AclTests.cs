@@ -132,6 +132,22 @@ public sealed class AclTests
         Assert.Contains(
             problem, new AccessRule(resource, name, false, principal, host, operation, true).FindProblem(), StringComparison.Ordinal);
 
+    /// <summary>The allow is for Alice to read topics that begin with "shop." from 10.0.0.0/8.</summary>
+    [Theory]
+    [InlineData("shop.salaries", false, "Role:interns", "*", Read, true)]
+    [InlineData("s", true, "User:*", "10.1.0.0/16", All, true)]
+    [InlineData("*", false, Alice, "app.example", Describe, true)]
+    [InlineData("shop", false, Alice, "*", Read, false)]
+    [InlineData("shop.*", false, Alice, "*", Read, false)]
+    [InlineData("*", false, "User:bob", "*", Read, false)]
+    [InlineData("*", false, Alice, "11.0.0.0/8", Read, false)]
+    [InlineData("*", false, Alice, "*", Write, false)]
+    public void Deny_limits_the_allows_that_it_may_overlap(
+        string name, bool isPrefix, string principal, string host, AccessOperation operation, bool limits) => Assert.Equal(
+        limits,
+        AclChecks.Limits(
+            new(Topic, name, isPrefix, principal, host, operation, false), new(Topic, "shop.", true, Alice, "10.0.0.0/8", Read, true)));
+
     [Theory]
     [InlineData("2001:DB8:0:0:0:0:0:1", "2001:db8::1")]
     [InlineData("::ffff:10.0.0.7", "10.0.0.7")]

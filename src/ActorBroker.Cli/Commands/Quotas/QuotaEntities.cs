@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Commands.Security;
 using ActorBroker.Client;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands.Quotas;
 
@@ -33,6 +33,6 @@ internal static class QuotaEntities
             .Select(limit => KeyValuePair.Create(limit.Key, (JsonNode?)limit.Value)));
 
     private static QuotaEntity ParsePart(string text) => text.Split('=', 2) is [var type, var name]
-        ? new QuotaEntity(type, type == "user" ? Principals.UserOf(name) : name)
+        ? new QuotaEntity(type, type == "user" ? Principals.QuotaUserOf(name) : name)
         : new QuotaEntity(text, null);
 }

@@ -23,11 +23,7 @@ internal static class AclWarnings
     }
 
     private static string? WhyUnmatchable(AccessRule acl, ConfigEntry[] settings) =>
-        GroupAcls.FindProblem(acl, GroupAcls.IsForGroup(acl) ? WhyGroupsAreIgnored(settings) : null)
-        ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") }
-            && TopicNameRule.ProblemWith(acl.Name) is { } why
-            ? $"no topic can match '{acl.Name}': {why}. Repeat --topic for several topics; * is a wildcard only at the end"
-            : null);
+        AclChecks.WhyIneffective(acl, WhyGroupsAreIgnored(settings));
 
     /// <param name="areNew">Also look for mistyped user names. A listing does not, since mTLS and OAuth users are never stored.</param>
     public static async Task WriteAsync(CommandContext context, IReadOnlyList<AccessRule> acls, bool areNew)
@@ -41,9 +37,8 @@ internal static class AclWarnings
         var superUsers = settings.FirstOrDefault(setting => setting.Name == "super.users")?.Value?.Split(';') ?? [];
         foreach (var acl in acls)
         {
-            var why = acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
-                ? $"it has the prefix {AccessRule.UserPrefix} twice. Remove it, and add it again with one"
-                : !acl.IsAllowed && superUsers.Contains(acl.Principal) ? $"{acl.Principal} is a super-user"
+            var why = !acl.IsAllowed && superUsers.Contains(acl.Principal)
+                ? $"{acl.Principal} is a super-user"
                 : WhyUnmatchable(acl, settings);
             if (why is not null)
             {
@@ -67,8 +62,6 @@ internal static class AclWarnings
         _ when user.Contains("CN=", StringComparison.OrdinalIgnoreCase) =>
             "a certificate's user is its common name, so this ACL has no effect unless broker.security.certificate-user = subject",
         _ when user.Contains('*', StringComparison.Ordinal) => "a * within a user name is no wildcard. Add one ACL for each user",
-        _ when user.StartsWith(GroupAcls.Prefix, StringComparison.OrdinalIgnoreCase) => $"for a group, write {GroupAcls.Prefix}NAME",
-        _ when user != user.Trim() => "the name begins or ends with a space, which counts as part of it",
         _ => "unless it uses mTLS or OAuth, check the name (actorbroker users list)",
     };
 

@@ -45,7 +45,7 @@ internal static class AclsChangeCommand
         var groups = OptionFactory.Many("--group", "Consumer group name or prefix.", "NAME");
         var ids = OptionFactory.Many("--transactional-id", "Transactional ID or prefix.", "NAME");
         var cluster = OptionFactory.Flag("--cluster", "The cluster resource.");
-        var host = OptionFactory.Text("--from", "Only from this address.", "ADDRESS");
+        var host = OptionFactory.Text("--from", "Only from this IP address, or from a range such as 10.0.7.0/24.", "ADDRESS");
         var denied = OptionFactory.Flag("--denied", "Remove deny ACLs instead of allow ACLs.");
         var command = new Command(name, help) { user, what, topics, groups, ids, cluster, host };
         if (name == "remove") command.Add(denied);

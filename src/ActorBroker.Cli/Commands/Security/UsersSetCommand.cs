@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands.Security;
 
@@ -16,9 +17,8 @@ internal static class UsersSetCommand
     public static Command Create(CliIo io)
     {
         var user = User();
-        return new Command(
-            "set", "Create a user or change its password, typed or from standard input. Open connections stay.") { user }.WithAction(
-                io, async context =>
+        const string Help = "Create a user or change its password, typed or from standard input. A change closes its connections.";
+        return new Command("set", Help) { user }.WithAction(io, async context =>
         {
             var name = context.Get(user);
             await context.Admin.SetPasswordAsync(

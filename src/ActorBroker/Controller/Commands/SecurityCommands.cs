@@ -43,8 +43,9 @@ internal sealed class SecurityCommands(IMetadataLeader leadership)
 
     public void Change(ChangeAccess command, CommandSender sender)
     {
-        var rules = leadership.ProposedState.Image.Access.Rules;
-        if (command.Added.Select(AclValidation.WhyInvalid).FirstOrDefault(wrong => wrong is not null) is { } problem)
+        var (rules, version) = (leadership.ProposedState.Image.Access.Rules, leadership.ProposedState.Image.ClusterVersion);
+        var problems = command.Added.Select(rule => AclValidation.WhyInvalid(rule) ?? AclValidation.WhyTooEarly(rule, version));
+        if (problems.FirstOrDefault(wrong => wrong is not null) is { } problem)
         {
             Refuse(sender, command.Id, ControllerError.InvalidRule, problem);
             return;

@@ -22,11 +22,14 @@ internal sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperU
     /// <summary>Null if ACLs for the groups in a token are enforced.</summary>
     internal string? WhyGroupsAreIgnored { get; init; } = GroupAcls.NoClaim;
 
-    /// <summary>Why a valid ACL does not have the intended effect, or null if it does.</summary>
+    /// <summary>Why this node would never apply the ACL to the clients that it seems to name, or null.</summary>
+    internal string? WhyUnenforceable(AccessRule acl) =>
+        !acl.IsAllowed && SuperUsers.Contains(acl.Principal)
+            ? $"{acl.Principal} is a super-user, whom no ACL limits: first remove it from broker.security.super-users or administrators"
+            : AclChecks.WhyUnmatchable(acl, WhyGroupsAreIgnored);
+
+    /// <summary>Why a stored ACL does not have the intended effect, or null if it does.</summary>
     internal string? WhyIneffective(AccessRule acl) =>
         !IsOn ? "authorization is off (broker.security.authorization)"
-        : acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
-        ? "its principal has the prefix twice"
-        : !acl.IsAllowed && SuperUsers.Contains(acl.Principal) ? "ACLs do not apply to super-users"
-        : GroupAcls.FindProblem(acl with { IsPrefix = false }, WhyGroupsAreIgnored);
+        : WhyUnenforceable(acl) ?? AclChecks.WhyIneffective(acl, WhyGroupsAreIgnored);
 }

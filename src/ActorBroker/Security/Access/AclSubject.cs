@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Net;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
@@ -9,7 +10,10 @@ internal sealed record AclSubject(string Principal, string Host)
     /// <inheritdoc cref="UserIdentity.Groups"/>
     public FrozenSet<string> Groups { get; init; } = [];
 
-    public bool IsMatchedBy(AccessRule acl) => acl.IsAbout(Groups.Contains(acl.Principal) ? acl.Principal : Principal, Host);
+    /// <summary>Parsed once, for the first ACL that names a host.</summary>
+    public IPAddress? Address => field ??= AddressRanges.OfClient(Host);
+
+    public bool Is(string principal) => principal == AccessRule.AllUsers || principal == Principal || Groups.Contains(principal);
 
     public bool MayRead(string topic, AclTable acls) =>
         acls.Allows(this, AccessOperation.Read, ResourceKind.Topic, topic)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
@@ -11,6 +12,7 @@ internal sealed class AclTable
 
     private readonly ILookup<(ResourceKind, string), AccessRule> _named;
     private readonly ILookup<ResourceKind, AccessRule> _prefixed;
+    private readonly Dictionary<string, IPNetwork?> _rangesByHost;
 
     public AclTable(ImmutableHashSet<AccessRule> rules)
     {
@@ -18,6 +20,7 @@ internal sealed class AclTable
         Rules = rules;
         _named = rules.Where(rule => !rule.IsPrefix).ToLookup(rule => (rule.Resource, rule.Name));
         _prefixed = rules.Where(rule => rule.IsPrefix).ToLookup(rule => rule.Resource);
+        _rangesByHost = rules.Select(rule => rule.Host).Distinct().ToDictionary(host => host, AddressRanges.Parse);
     }
 
     public ImmutableHashSet<AccessRule> Rules { get; }
@@ -50,7 +53,7 @@ internal sealed class AclTable
         var isAllowed = false;
         foreach (var rule in Matching(resource, name))
         {
-            if (!client.IsMatchedBy(rule))
+            if (!IsAbout(rule, client))
             {
                 continue;
             }
@@ -72,9 +75,16 @@ internal sealed class AclTable
 
     internal bool AllowsSome(AclSubject client, AccessOperation operation, ResourceKind resource)
     {
-        var own = Rules.Where(rule => rule.Resource == resource && client.IsMatchedBy(rule)).ToArray();
+        var own = Rules.Where(rule => rule.Resource == resource && IsAbout(rule, client)).ToArray();
         return own.Any(rule => rule.Gives(operation) && !own.Any(other => other.Forbids(operation) && IsWithin(rule, other)));
     }
+
+    internal bool AllowsAnything(AclSubject client) => Rules.Any(rule => rule.IsAllowed && IsAbout(rule, client));
+
+    /// <summary><see cref="AccessRule.IsAbout"/>, with the client's groups, and without parsing.</summary>
+    private bool IsAbout(AccessRule rule, AclSubject client) =>
+        client.Is(rule.Principal) && (rule.Host == AccessRule.Everything || rule.Host == client.Host
+            || (_rangesByHost[rule.Host] is { } range && client.Address is { } address && range.Contains(address)));
 
     /// <summary>Whether the other ACL covers every resource that this one matches.</summary>
     private static bool IsWithin(AccessRule rule, AccessRule other) =>

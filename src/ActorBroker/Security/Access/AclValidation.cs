@@ -1,9 +1,10 @@
 using ActorBroker.Messages;
+using ActorBroker.Versions;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>Which ACLs are stored: all that Kafka stores, including those that can never match a request here.</summary>
-/// <remarks><see cref="AccessRule.FindProblem"/> is stricter.</remarks>
+/// <summary>Which ACLs the metadata can hold: all that earlier releases stored, including those that can never match.</summary>
+/// <remarks>A new ACL must also pass <see cref="AccessSettings.WhyUnenforceable"/>.</remarks>
 internal static class AclValidation
 {
     /// <summary>The protocol's highest resource type, <c>User</c>.</summary>
@@ -17,7 +18,7 @@ internal static class AclValidation
     /// <returns>Null: the ACL can be stored.</returns>
     public static string? WhyInvalid(AccessRule acl) => acl switch
     {
-        _ when acl.FindProblem() is null => null,
+        { Host.Length: > 0 and <= LengthMax } when (acl with { Host = AccessRule.Everything }).FindProblem() is null => null,
         { Resource: < ResourceKind.Topic or > (ResourceKind)ResourceMax } =>
             $"resource type {(sbyte)acl.Resource} is invalid in an ACL: use 2 (topic) to {ResourceMax}",
         { Operation: < AccessOperation.All or > (AccessOperation)OperationMax } =>
@@ -29,4 +30,10 @@ internal static class AclValidation
             $"principal '{acl.Principal}' is invalid: write {AccessRule.UserPrefix}NAME, or {AccessRule.AllUsers} for all users",
         _ => null,
     };
+
+    /// <summary>Why some nodes of a cluster of this version would ignore the ACL, or null.</summary>
+    public static string? WhyTooEarly(AccessRule acl, int clusterVersion) =>
+        acl.Host.Contains('/', StringComparison.Ordinal) && clusterVersion < ClusterFeature.AclRanges.Version
+            ? ClusterFeature.AclRanges.Refusal
+            : null;
 }

@@ -52,7 +52,7 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
     {
         if (Subject is { } subject && acls() is var current && !ReferenceEquals(current, _lastScan.Acls))
         {
-            _lastScan = (current, !current.Rules.Where(rule => rule.IsAllowed).Any(subject.IsMatchedBy));
+            _lastScan = (current, !current.AllowsAnything(subject));
         }
 
         return _lastScan.HasNone;

@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 
@@ -68,6 +69,13 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
             : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice }
             ? $"{twice} appears in the request more than once"
             : entry.Ops.Where(change => !change.Remove).Select(change => QuotaKey.ProblemOf(client, change.Key, change.Value))
-                .FirstOrDefault(problem => problem is not null));
+                .FirstOrDefault(problem => problem is not null) ?? WhyLimitsNoClient(entry));
+
+        /// <summary>A quota that an earlier release has stored under such a name can still be removed.</summary>
+        private static string? WhyLimitsNoClient(AlterClientQuotasRequest.EntryData entry) =>
+            entry.Ops.Exists(change => !change.Remove)
+            && entry.Entity.Find(part => part.EntityType == QuotaEntity.User)?.EntityName is { } user
+                ? Principals.WhyNoQuotaUser(user)
+                : null;
     }
 }

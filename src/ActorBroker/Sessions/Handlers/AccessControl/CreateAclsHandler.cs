@@ -3,6 +3,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions.Handlers.AccessControl;
 
@@ -33,7 +34,7 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
                     ? $"an ACL is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
                     : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden)
                     ? $"an ACL allows or denies; there is no permission type {wanted.PermissionType}"
-                    : AclValidation.WhyInvalid(rule);
+                    : WhyRefused(rule);
                 _response.Results.Add(
                     new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
                 if (problem is null)
@@ -54,6 +55,21 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
 
             RespondWhenAllReplied();
         }
+
+        /// <summary>The metadata leader checks the version too, unless it is of the previous release.</summary>
+        private string? WhyRefused(AccessRule rule) =>
+            AclValidation.WhyInvalid(rule) ?? Request.Node.Security.Access.WhyUnenforceable(rule) ?? WhyNoSubject(rule.Principal)
+            ?? AclValidation.WhyTooEarly(rule, Request.Node.Metadata.Current.ClusterVersion);
+
+        /// <summary>Kafka names a certificate's user by its whole subject, and ACLs that come from Kafka do so too.</summary>
+        private string? WhyNoSubject(string principal) =>
+            Principals.UserOf(principal) is var name && name != principal
+            && name.Split(',').Any(part => part.StartsWith("CN=", StringComparison.Ordinal))
+            && Request.Node.Security is { CertificateUser: not CertificateUser.Subject, Sasl: null or { Tokens: null } } security
+            && security.CertificateRules == NameRules.Default && !Request.Node.Metadata.Current.Users.ContainsKey(name)
+                ? $"no client can match '{principal}', because a certificate's user is not its subject here: name the common name alone, "
+                    + "or set broker.security.certificate-user = subject"
+                : null;
 
         private void WarnIfIneffective(AccessRule rule)
         {
