@@ -32,6 +32,9 @@ internal sealed record KafkaSettings(
     /// <summary>The defaults and bounds of per-group settings, or null if this node does not support per-group settings.</summary>
     internal Groups.GroupSettings? Groups { get; init; }
 
+    /// <summary>broker.cluster.trash-retention, for DescribeConfigs.</summary>
+    internal TimeSpan TrashRetention { get; init; }
+
     /// <summary>The connections that the process's limit on open files has room for.</summary>
     internal int DescriptorsMax { get; init; } = int.MaxValue;
 

@@ -108,6 +108,10 @@ internal static class NodeConfigs
             "num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int,
             "Partitions of a new topic.");
         yield return StaticTextSetting("log.dirs", node.Storage.DataFolder, "broker.data-dir");
+        var trash = node.Metadata.Current.Agreed.DurationOf(AgreedSettings.TrashRetention, node.Settings.TrashRetention);
+        yield return StaticSetting(
+            AgreedSettings.TrashRetention, ((long)trash.TotalMilliseconds).ToString(CultureInfo.InvariantCulture), TopicSettingType.Long,
+            "How long the trash keeps deleted topics; 0 if the cluster has no trash.");
         var defaults = node.TopicDefaults.With(node.Metadata.Current.SharedDefaults);
         yield return StaticNodeConfigs.Int(
             "log.retention.hours", defaults.RetentionAge?.TotalHours ?? -1, "log.retention.ms in whole hours.");
