@@ -129,6 +129,7 @@ public sealed class BrokerNode : IAsyncDisposable
             settings = BrokerSettings.Read(config);
             settings = settings with { Kafka = settings.Kafka with { NewSettings = NodeConfig.NewSettingsIn(options) } };
             options.ReadMore?.Invoke(config);
+            NodeSecurity.RefuseUnsecuredPorts(settings, config);
             if (settings.DataDir.Length == 0 && !options.IsEmbedded)
             {
                 throw new SettingsException("broker.data-dir", "broker.data-dir is empty. Name a folder.");

@@ -120,18 +120,16 @@ internal sealed record BrokerSettings(
         RequireSeeds(config);
         ValidateThreadCounts(config, at);
         ValidateSecurity(settings);
-        if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
+        if (config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
-            throw new SettingsException(
-                "broker.security.authorities",
-                "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: any holder of a certificate from "
-                    + "a public CA could join as a node.");
+            TlsSettings.RequireForAkka(settings.Security.Tls);
         }
 
         var kafka = settings.Kafka with
         {
             Described = [.. StaticNodeConfigs.Of(settings)],
             Groups = settings.Groups,
+            TrashRetention = settings.Cluster.TrashRetention,
             DescriptorsMax = OpenFileLimit.LeftForConnections(
                 settings.OpenFilesMax + settings.HttpConnectionsMax + (settings.Ingest.IsOn ? settings.Ingest.ConnectionsMax : 0),
                 OpenFileLimit.Allowed ?? int.MaxValue),

@@ -26,10 +26,11 @@ internal static class NodeConfig
         akka.remote.dot-netty.tcp { port = 0, server-socket-worker-pool.pool-size-max = 1, client-socket-worker-pool.pool-size-max = 1 }
         """;
 
-    /// <summary>Environment variables that a container image sets. Any file overrides them.</summary>
+    /// <summary>Environment variables for containers and services. Any file overrides them.</summary>
     private const string EnvironmentSettings = """
         broker { data-dir = ${?ACTORBROKER_DATA}, kafka.host = ${?ACTORBROKER_HOST}, http.host = ${?ACTORBROKER_HOST} }
         broker.ingest.host = ${?ACTORBROKER_HOST}
+        broker.security.unsecured-ports = ${?ACTORBROKER_UNSECURED_PORTS}
         akka.remote.dot-netty.tcp.hostname = ${?ACTORBROKER_HOST}
         """;
 

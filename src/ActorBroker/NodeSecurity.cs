@@ -7,6 +7,7 @@ using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
+using ActorBroker.Sessions.Transport;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -48,13 +49,12 @@ internal sealed class NodeSecurity
     /// <summary>The node's TLS certificates; null if TLS is not configured.</summary>
     public NodeCertificates? Certificates { get; }
 
-    /// <summary>Creates the actor system. With TLS it uses the node's certificate, and accepts only node certificates from the same
-    /// CA.</summary>
+    /// <summary>Creates the actor system. With TLS it uses the node's certificate, and accepts only the certificates of named
+    /// nodes.</summary>
     public ActorSystem CreateSystem(Config config)
     {
         // With an ActorSystemSetup, Akka always reads App.config and loads an XML reader, so one is passed only for TLS.
-        var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
-        var certificates = tcp.GetBoolean("enable-ssl") && tcp.GetString("ssl.certificate.path", "").Length == 0 ? Certificates : null;
+        var certificates = config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl") ? Certificates : null;
         if (certificates?.WhyOutOfDate() is { } why)
         {
             throw new NodeStartException(why);
@@ -103,7 +103,6 @@ internal sealed class NodeSecurity
         {
             ReadExpiry = Certificates is null ? null : Certificates.ReadExpiry,
             CertificateRules = _settings.CertificateRules,
-            DisconnectsOnPasswordChange = _settings.DisconnectsOnPasswordChange,
             WarnOfHttpRefusal = WarnOfHttpRefusal,
             Warn = Warn,
         };
@@ -127,6 +126,26 @@ internal sealed class NodeSecurity
                 "The advertised host is {0}, and the node's certificate is for other names: clients will reject it (advertised-host, "
                     + "broker.security.certificate)", host);
         }
+    }
+
+    /// <exception cref="Messages.Configuration.SettingsException">A port would serve other machines without a credential, and the
+    /// operator has not allowed that.</exception>
+    public static void RefuseUnsecuredPorts(BrokerSettings settings, Config config)
+    {
+        var isAnonymousUnlimited = !new ClientPermissions(settings.Security.Access, () => AclTable.Empty, "").IsSubjectToAcls;
+        List<(string, string)> unsecured =
+        [
+            .. settings.Kafka.Listeners
+                .Where(listener => isAnonymousUnlimited && listener.AdmitsAnonymous && !TransportSecurity.IsLoopback(listener.Host))
+                .Select(listener => (UnsecuredPorts.Kafka, $"the Kafka port at {HostAddress.Text(listener.Host, listener.Port)}")),
+        ];
+        var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
+        if (!tcp.GetBoolean("enable-ssl") && tcp.GetString("hostname", "") is var host && !TransportSecurity.IsLoopback(host))
+        {
+            unsecured.Add((UnsecuredPorts.Akka, $"the Akka port at {host}"));
+        }
+
+        settings.Security.UnsecuredPorts.Require(unsecured);
     }
 
     /// <summary>Returns one warning for each insecure part of the configuration.</summary>

@@ -22,7 +22,7 @@ public sealed class AddressTests
         var client = await ClientDrivers.RequireAsync(name);
         await using var mappedPort = new ResponseDroppingProxy(new HashSet<int>());
         await using var node = await NodeProcess.StartAsync(
-            "broker.kafka.host=0.0.0.0", "broker.kafka.advertised-host=localhost",
+            "broker.kafka.host=0.0.0.0", "broker.kafka.advertised-host=localhost", "broker.security.unsecured-ports=kafka",
             string.Create(CultureInfo.InvariantCulture, $"broker.kafka.advertised-port={mappedPort.Port}"),
             "broker.kafka.listeners.inside={ port = 0, advertised-host = \"127.0.0.1\" }");
         mappedPort.PassTo(node.Port, whenLost: () => Task.CompletedTask);

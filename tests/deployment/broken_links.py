@@ -86,6 +86,7 @@ class Cluster:
                 self.processes[node] = subprocess.Popen(
                     ["ip", "netns", "exec", f"node{node}", "actorbroker-node", "--node-id", f"{node}", "--data", f"{self.data}/{node}",
                      "--http-port", "-1", "--set", f"broker.kafka.host={host(node)}",
+                     "--set", "broker.security.unsecured-ports=kafka,akka",
                      "--set", f"akka.remote.dot-netty.tcp.hostname={host(node)}", *seeds],
                     cwd=self.data, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return lambda: all(self.count(node, "^ready") > counts[node] for node in nodes)

@@ -21,7 +21,7 @@ internal sealed record SecuritySettings(
     /// an older version's default name.</summary>
     internal bool IsAuditTopicAuto { get; init; }
 
-    internal bool DisconnectsOnPasswordChange { get; init; }
+    internal UnsecuredPorts UnsecuredPorts { get; init; } = new([]);
 
     /// <inheritdoc cref="TokenSettings.Console"/>
     internal SingleSignOnSettings? SingleSignOn => Authentication.Tokens?.Console;
@@ -35,7 +35,7 @@ internal sealed record SecuritySettings(
             ?? throw new SettingsException(
                 $"broker.security.administrators.{each.Name}",
                 $"broker.security.administrators.{each.Name} is not a password hash: `actorbroker users hash` makes one."));
-        var superUsers = ReadSuperUsers(at.OptionalText("super-users") ?? "").Concat(administrators.Keys)
+        var superUsers = ReadSuperUsers(at).Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
         var isAuto = at.OptionalText("audit-topic") == "auto";
         var auditTopic = isAuto ? InternalNames.Audit : at.OptionalText("audit-topic");
@@ -54,17 +54,21 @@ internal sealed record SecuritySettings(
             {
                 CertificateRules = ReadRules(at, "certificate-user-rules"),
                 IsAuditTopicAuto = isAuto,
-                DisconnectsOnPasswordChange = at.Flag("disconnect-on-password-change"),
+                UnsecuredPorts = UnsecuredPorts.Read(at),
             };
     }
 
     /// <summary><c>alice, bob</c>, or Kafka's <c>User:alice;User:bob</c>, in which a name may contain commas.</summary>
-    private static string[] ReadSuperUsers(string text)
+    private static IEnumerable<string> ReadSuperUsers(SettingsReader at)
     {
         const StringSplitOptions Trimmed = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
-        return text.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal)
+        var text = at.OptionalText("super-users") ?? "";
+        var names = text.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal)
             ? text[AccessRule.UserPrefix.Length..].TrimEnd(';').Split([";User:", "; User:", ",User:", ", User:"], Trimmed)
             : text.Split(',', Trimmed);
+        return names.Any(name => name.Split([';', ','], Trimmed).Any(Principals.IsGroup))
+            ? throw at.Wrong("super-users", "cannot name a group: use `actorbroker acls allow Group:NAME administrator`.")
+            : names.Select(Principals.UserOf);
     }
 
     private static NameRules ReadRules(SettingsReader at, string name)

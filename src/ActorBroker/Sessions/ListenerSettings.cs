@@ -27,6 +27,9 @@ internal sealed record ListenerSettings(string Name, string Host, int Port, stri
     /// <summary>Whether clients can authenticate.</summary>
     public bool KnowsUsers => Mechanisms.Count > 0 || Certificates != ClientCertificates.None;
 
+    /// <summary>Whether a client without a password, token or certificate can connect.</summary>
+    public bool AdmitsAnonymous => Mechanisms.Count == 0 && Certificates != ClientCertificates.Required;
+
     /// <summary>Whether it binds all addresses although neither it nor the first listener is configured to.</summary>
     public bool BindsAllImplicitly { get; private init; }
 

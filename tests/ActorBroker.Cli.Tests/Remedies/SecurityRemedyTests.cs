@@ -40,7 +40,8 @@ public sealed class SecurityRemedyTests : RemedyFixture
     {
         // The machine's own name is no loopback address to doctor. The command writes below the working directory.
         var host = Dns.GetHostName();
-        Adjust = (_, options) => With(options, "broker.kafka.host=0.0.0.0", $"broker.kafka.advertised-host=\"{host}\"");
+        Adjust = (_, options) => With(
+            options, "broker.kafka.host=0.0.0.0", $"broker.kafka.advertised-host=\"{host}\"", "broker.security.unsecured-ports=kafka");
         await StartAsync();
 
         await User.FollowAsync("open-to-strangers", null, $"security init closed --node {host}");

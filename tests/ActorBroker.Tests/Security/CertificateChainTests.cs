@@ -40,6 +40,19 @@ public sealed class CertificateChainTests : IDisposable
         Assert.False(certificates.IsOfNode(Issue(foreign, isAuthority: false), [foreign, foreignRoot]));
     }
 
+    [Theory]
+    [InlineData("CN=node-1", true, "node-*")]
+    [InlineData("CN=shop", false, "node-*", "localhost")]
+    [InlineData("O=Example", true, "localhost")]
+    [InlineData("CN=node-1", false)]
+    public void Only_a_named_certificate_is_of_a_node(string subject, bool isOfNode, params string[] nodes)
+    {
+        var file = Write("node", Issue(_root, isAuthority: false));
+        var certificates = new NodeCertificates(new TlsSettings(file, file, _authorities, nodes), TimeProvider.System, _ => { });
+
+        Assert.Equal(isOfNode, certificates.IsOfNode(Issue(_root, isAuthority: false, subject: subject)));
+    }
+
     [Fact]
     public async Task Client_of_another_intermediate_is_accepted_again_when_it_tries_to_resume_its_session()
     {
@@ -71,6 +84,22 @@ public sealed class CertificateChainTests : IDisposable
         Assert.Contains($"intermediate CA {intermediate.Subject} expires at", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Root_that_expires_before_the_certificate_is_reported_unless_it_is_of_another_chain()
+    {
+        var root = Issue(null, days: 5);
+        var authorities = Write("roots", root, _root);
+
+        Assert.StartsWith($"root CA {root.Subject} expires at", ExpiryBelow(root).Text, StringComparison.Ordinal);
+        Assert.False(ExpiryBelow(_root).IsNear);
+
+        CertificateExpiry ExpiryBelow(X509Certificate2 issuer)
+        {
+            var file = Write("node", Issue(issuer, isAuthority: false));
+            return new NodeCertificates(new TlsSettings(file, file, authorities, []), TimeProvider.System, _ => { }).ReadExpiry();
+        }
+    }
+
     [SkippableFact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Kafka_and_Akka_ports_send_the_chain_also_after_a_renewal_from_another_intermediate()
@@ -85,6 +114,7 @@ public sealed class CertificateChainTests : IDisposable
                 akka.remote.dot-netty.tcp.enable-ssl = on
                 broker.kafka { protocol = ssl, client-certificates = required }
                 broker.security { certificate = "{{file}}", certificate-key = "{{file}}", authorities = "{{_authorities}}" }
+                broker.security.nodes = "node-*"
                 """,
         });
         int[] ports = [node.KafkaPort, Address.Parse(node.AkkaAddress).Port!.Value];
@@ -210,7 +240,7 @@ public sealed class CertificateChainTests : IDisposable
     private NodeCertificates Load(string name, X509Certificate2 intermediate, Action<string> warn)
     {
         var file = Write(name, Issue(intermediate, isAuthority: false), intermediate);
-        return new NodeCertificates(new TlsSettings(file, file, _authorities, []), TimeProvider.System, warn);
+        return new NodeCertificates(new TlsSettings(file, file, _authorities, ["node-*"]), TimeProvider.System, warn);
     }
 
     /// <summary>Writes the certificates, and the key of the first.</summary>
@@ -223,10 +253,10 @@ public sealed class CertificateChainTests : IDisposable
     }
 
     /// <param name="issuer">Null for a root.</param>
-    private X509Certificate2 Issue(X509Certificate2? issuer, bool isAuthority = true, int days = 100)
+    private X509Certificate2 Issue(X509Certificate2? issuer, bool isAuthority = true, int days = 100, string? subject = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={Guid.NewGuid():N}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(subject ?? $"CN=node-{Guid.NewGuid():N}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, critical: true));
         if (!isAuthority)
         {

@@ -52,7 +52,7 @@ public sealed class NodeCertificateTests : IDisposable
         var file = Write("node", -1).Replace('\\', '/');
         var config = $$"""
             akka.remote.dot-netty.tcp.enable-ssl = on
-            broker.security { certificate = "{{file}}", certificate-key = "{{file}}", authorities = "{{file}}" }
+            broker.security { certificate = "{{file}}", certificate-key = "{{file}}", authorities = "{{file}}", nodes = node }
             """;
 
         var failure = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new BrokerNodeOptions { Config = config }));

@@ -10,6 +10,9 @@ public sealed class SecuritySettingsTests
         "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:"
             + "gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
 
+    private const string AkkaTls = "akka.remote.dot-netty.tcp.enable-ssl=on";
+    private const string Certificate = "broker.security={ certificate = a, certificate-key = b, authorities = c }";
+
     [Theory]
     [InlineData("broker.security.certificate", "broker.kafka.protocol=ssl")]
     [InlineData("broker.security.certificate", "broker.http.tls=on")]
@@ -18,6 +21,10 @@ public sealed class SecuritySettingsTests
     [InlineData(
         "broker.security.authorities", "broker.kafka.protocol=SASL_SSL", "broker.kafka.client-certificates=required",
         "broker.security.certificate=a", "broker.security.certificate-key=b")]
+    [InlineData("broker.security.certificate", AkkaTls)]
+    [InlineData("broker.security.nodes", AkkaTls, Certificate)]
+    [InlineData("broker.security.nodes", AkkaTls, Certificate, "broker.security.nodes=node-1, *")]
+    [InlineData("broker.security.super-users", "broker.security.super-users=root, Group:admins", "broker.security.authorization=on")]
     [InlineData("broker.kafka.client-certificates", "broker.kafka.client-certificates=wanted")]
     [InlineData("broker.kafka.protocol", "broker.kafka.protocol=tls")]
     [InlineData("broker.kafka.mechanisms", "broker.kafka.protocol=sasl_plaintext", "broker.kafka.mechanisms=GSSAPI")]

@@ -8,6 +8,8 @@ namespace ActorBroker.Tests.Sessions;
 /// <summary>Whatever the bind address, clients get an advertised address that they can reach.</summary>
 public sealed class ListenerTests
 {
+    private const string Unsecured = "broker.security.unsecured-ports=kafka,akka";
+
     [SkippableTheory]
     [Trait(Tier.Name, Tier.Integration)]
     [InlineData("127.0.0.1", true, false)]
@@ -22,7 +24,7 @@ public sealed class ListenerTests
     public async Task IPv4_and_IPv6_clients_get_a_reachable_address(string host, bool isForIPv4, bool? isForIPv6)
     {
         Skip.If(isForIPv6 == true && !Socket.OSSupportsIPv6, "needs IPv6: switch it on for this machine");
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.host={host}"] });
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.host={host}", Unsecured] });
         foreach (var (address, isServed) in new[] { (IPAddress.Loopback, isForIPv4), (IPAddress.IPv6Loopback, isForIPv6 ?? false) })
         {
             if (isServed)
@@ -46,6 +48,7 @@ public sealed class ListenerTests
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
             Config = """
+                broker.security.unsecured-ports = kafka
                 broker.kafka {
                   advertised-host = "broker-1"
                   listeners {
@@ -71,7 +74,7 @@ public sealed class ListenerTests
     [Fact]
     public async Task Node_bound_to_all_addresses_advertises_its_host_name_to_peers()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["akka.remote.dot-netty.tcp.hostname=0.0.0.0"] });
+        await using var node = await BrokerNode.StartAsync(new() { Set = ["akka.remote.dot-netty.tcp.hostname=0.0.0.0", Unsecured] });
         Assert.DoesNotContain("0.0.0.0", node.AkkaAddress, StringComparison.Ordinal);
     }
 
@@ -93,7 +96,7 @@ public sealed class ListenerTests
     [InlineData("broker.kafka.host=no.such.host.invalid", "cannot listen for Kafka clients on no.such.host.invalid:0")]
     public async Task Invalid_address_is_reported(string setting, string message)
     {
-        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new BrokerNodeOptions { Set = [setting] }));
+        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new() { Set = [setting, Unsecured] }));
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
     }
 

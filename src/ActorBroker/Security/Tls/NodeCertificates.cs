@@ -124,7 +124,7 @@ internal sealed class NodeCertificates
             return false;
         }
 
-        if (_settings.Nodes.Count > 0 && !HasNodeName(certificate))
+        if (!HasNodeName(certificate))
         {
             return false;
         }
@@ -164,7 +164,7 @@ internal sealed class NodeCertificates
     private static string Utc(DateTime time) => time.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
 
     private bool HasNodeName(X509Certificate2 certificate) =>
-        CertificateNames.UserOf(certificate, CertificateUser.Cn) is { } name
+        (CertificateNames.UserOf(certificate, CertificateUser.Cn) ?? CertificateNames.UserOf(certificate, CertificateUser.Dns)) is { } name
         && _settings.Nodes.Any(node => node.EndsWith('*') ? name.StartsWith(node[..^1], StringComparison.Ordinal) : name == node);
 
     private void WarnIfAkkaLacksChain()
@@ -238,8 +238,13 @@ internal sealed class NodeCertificates
 
     private CertificateExpiry ExpiryOf(CertificateFiles files)
     {
-        var first = files.Context.IntermediateCertificates.Prepend(files.Certificate).MinBy(each => each.NotAfter)!;
-        var subject = ReferenceEquals(first, files.Certificate) ? "certificate" : $"intermediate CA {first.Subject}";
+        X509Certificate2[] chain = [files.Certificate, .. files.Context.IntermediateCertificates];
+
+        // Only the root of this chain counts: an older one may stay among the authorities after a rotation.
+        var root = files.Authorities.Where(each => each.Subject == chain[^1].Issuer).MaxBy(each => each.NotAfter);
+        var first = chain.Append(root ?? files.Certificate).MinBy(each => each.NotAfter)!;
+        var subject = ReferenceEquals(first, files.Certificate) ? "certificate"
+            : $"{(ReferenceEquals(first, root) ? "root" : "intermediate")} CA {first.Subject}";
         var left = first.NotAfter - _clock.GetUtcNow();
         return new(left, $"{subject} {(left > TimeSpan.Zero ? "expires" : "expired")} at {Utc(first.NotAfter)}");
     }
