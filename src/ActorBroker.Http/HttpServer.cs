@@ -22,6 +22,13 @@ internal static class HttpServer
     /// <summary>The delay before a 401 response, which slows password guessing.</summary>
     public static readonly TimeSpan ChallengeDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The names, or their beginnings, of the headers that proxies, tunnels and CDNs add.</summary>
+    private static readonly string[] ProxyHeaders =
+    [
+        "Forwarded", "Via", "X-Forwarded-", "X-Original-", "X-Real-IP", "X-Client-IP", "X-Cluster-Client-IP", "True-Client-IP",
+        "CF-Connecting-IP", "Fastly-Client-IP", "Fly-Client-IP", "X-Envoy-",
+    ];
+
     /// <summary>Routing requires these. They register themselves process-wide, so all routers share them and need no disposal.</summary>
     private static readonly DiagnosticListener Diagnostics = new("ActorBroker.Http");
     private static readonly IMeterFactory Meters =
@@ -64,6 +71,26 @@ internal static class HttpServer
             && !Array.Exists(publicUrls, url => origin == url.GetLeftPart(UriPartial.Authority)))
         || (listensOnLoopback && new HostString(request.Headers.Host.ToString()).Host is { Length: > 0 } host
             && host != "localhost" && !Array.Exists(publicUrls, url => host == url.IdnHost) && !IPAddress.TryParse(host, out _));
+
+    /// <summary>Whether the request says that it has come through a proxy, whether or not that one is trusted.</summary>
+    public static bool IsForwarded(HttpRequest request)
+    {
+        foreach (var (name, _) in request.Headers)
+        {
+            foreach (var known in ProxyHeaders)
+            {
+                if (name.StartsWith(known, StringComparison.OrdinalIgnoreCase)) return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether the request comes from this machine, and not through a proxy on it.</summary>
+    /// <remarks>An nginx that is not told otherwise adds no header, but speaks HTTP/1.0, which browsers and libraries do not.</remarks>
+    public static bool IsLocal(HttpContext context) =>
+        context.Connection.RemoteIpAddress is { } peer && IPAddress.IsLoopback(peer.IsIPv4MappedToIPv6 ? peer.MapToIPv4() : peer)
+        && !IsForwarded(context.Request) && !HttpProtocol.IsHttp10(context.Request.Protocol);
 
     private static RequestDelegate Build(Action<IEndpointRouteBuilder> map)
     {

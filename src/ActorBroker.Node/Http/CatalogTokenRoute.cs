@@ -41,7 +41,7 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
         var (name, password) = Field("client_secret") is { } secret
             ? (Field("client_id") ?? "", secret)
             : BasicAuth.Read(context.Request.Headers.Authorization);
-        var user = HttpAuthentication.IsUnsecured(node, anonymous.Address) ? anonymous.User
+        var user = HttpAuthentication.IsUnsecured(node, context) ? anonymous.User
             : name is null && grant == Exchange ? _tokens.UserOf(Field("subject_token")) ?? throw InvalidToken(context)
             : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth").User;
         var token = new

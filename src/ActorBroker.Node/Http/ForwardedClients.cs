@@ -66,10 +66,5 @@ internal static class ForwardedClients
         };
     }
 
-    /// <summary>Whether it says that it has come through a proxy, whether or not that one is trusted.</summary>
-    public static bool IsForwarded(HttpRequest request) =>
-        request.Headers.ContainsKey(ForwardedHeadersDefaults.XForwardedForHeaderName) || request.Headers.ContainsKey("Forwarded")
-        || request.Headers.ContainsKey(ForwardedHeadersDefaults.XOriginalForHeaderName);
-
     private static bool IsLocal(IPAddress? address) => TransportSecurity.IsLoopback(AccessRule.Normalized($"{address}"));
 }

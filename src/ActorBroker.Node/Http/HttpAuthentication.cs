@@ -1,7 +1,6 @@
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Sasl;
-using ActorBroker.Security.Tls;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
@@ -16,13 +15,13 @@ internal static class HttpAuthentication
     {
         // Clients that are configured with credentials also work against an unsecured node, which has no users.
         var address = AddressOf(context);
-        if (api.Anonymous == AnonymousAccess.Public || (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, address)))
+        if (api.Anonymous == AnonymousAccess.Public || (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, context)))
         {
             return HttpCaller.Of(node, api.Name, UserIdentity.Anonymous, address);
         }
 
         var caller = await IdentifyAsync(node, api, context);
-        return caller.User == ClientPermissions.Anonymous && WhyNotAnonymous(node, api, caller) is { } why
+        return caller.User == ClientPermissions.Anonymous && WhyNotAnonymous(node, api, context, caller) is { } why
             ? throw Reject(node, api, context, StatusCodes.Status401Unauthorized, why + TokenAdvice(node, api, context))
             : caller;
     }
@@ -66,27 +65,38 @@ internal static class HttpAuthentication
     private static string WithoutKey(string path) =>
         path.Split('/') is ["", "topics", var topic, "keys", _, "erase", ..] ? $"/topics/{topic}/keys/KEY/erase" : path;
 
-    /// <summary>Whether this address may do everything at the Kafka port without credentials.</summary>
-    public static bool IsUnsecured(BrokerNode node, string address) => IsAccessibleFrom(node, address) && !node.Clients.Access.IsOn;
+    /// <summary>Whether this client may do everything at the Kafka port without credentials.</summary>
+    public static bool IsUnsecured(BrokerNode node, HttpContext context) =>
+        KafkaAdmitsAnonymous(node, IsLocal(node, context)) && !node.Clients.Access.IsOn;
 
     public static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
 
-    private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)
+    /// <summary>A request for the public URL has come through the proxy, even if that has added no header.</summary>
+    public static bool IsLocal(BrokerNode node, HttpContext context) =>
+        HttpServer.IsLocal(context)
+        && node.Settings.Proxy.Origin?.EndsWith($"//{context.Request.Headers.Host}", StringComparison.OrdinalIgnoreCase) != true;
+
+    private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpContext context, HttpCaller caller)
     {
-        var isConsole = api.Anonymous == AnonymousAccess.Console;
+        var (isConsole, isLocal) = (api.Anonymous == AnonymousAccess.Console, IsLocal(node, context));
+        var hasLocalAddress = TransportSecurity.IsLoopback(caller.Address);
 
-        // HttpConsoleAllowsRemote: the console also serves remote clients that have not authenticated.
-        var isAllowedAddress = !isConsole || TransportSecurity.IsLoopback(caller.Address) || node.Settings.HttpConsoleAllowsRemote;
-        if (isAllowedAddress && IsAccessibleFrom(node, caller.Address) && caller.CanDescribeAnyTopic) return null;
+        // With this setting, the console also serves remote clients that have not authenticated, and those of a proxy on this machine.
+        var allowsRemote = isConsole && node.Settings.HttpConsoleAllowsRemote;
+        var isAllowedPlace = !isConsole || isLocal || allowsRemote;
+        if (isAllowedPlace && KafkaAdmitsAnonymous(node, allowsRemote ? hasLocalAddress : isLocal) && caller.CanDescribeAnyTopic)
+        {
+            return null;
+        }
 
+        var place = hasLocalAddress && !isLocal ? $"{caller.Address} through a proxy" : caller.Address;
         return !isConsole
-            ? $"This node serves no unauthenticated clients from {caller.Address} (broker.kafka, broker.security). Send user and password."
-            : isAllowedAddress || node.Clients.Access.IsOn ? "Log in as a user of the cluster."
-            : $"Without a login the console serves its own machine only, and you come from {caller.Address}. "
+            ? $"This node serves no unauthenticated clients from {place} (broker.kafka, broker.security). Send user and password."
+            : isAllowedPlace || node.Clients.Access.IsOn ? "Log in as a user of the cluster."
+            : $"Without a login the console serves its own machine only, and you come from {place}. "
                 + "Log in, or set broker.http.console-allow-remote = on.";
     }
 
-    private static bool IsAccessibleFrom(BrokerNode node, string address) =>
-        node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener
-        && (!TransportSecurity.IsLoopback(listener.Host) || TransportSecurity.IsLoopback(address));
+    private static bool KafkaAdmitsAnonymous(BrokerNode node, bool isLocal) =>
+        node.Settings.Kafka.Listeners[0] is { AdmitsAnonymous: true } listener && (isLocal || !TransportSecurity.IsLoopback(listener.Host));
 }

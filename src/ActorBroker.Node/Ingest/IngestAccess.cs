@@ -71,24 +71,30 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
 
     public async ValueTask<HttpCaller> AuthenticateAsync(HttpContext http)
     {
-        var address = HttpAuthentication.AddressOf(http);
-        var caller = BasicAuth.Read(http.Request.Headers.Authorization) is ({ } user, var password)
-            && !HttpAuthentication.IsUnsecured(node, address)
-                ? VerifyPassword(user, password, address, Sender.Of(http))
-                : await HttpAuthentication.AuthenticateAsync(node, Otlp, http);
-        return caller.User == ClientPermissions.Anonymous && WhyKeyIsNeeded(http, address) is { } why
-            ? throw new HttpRefusal(Status401Unauthorized, $"{why} Send a write key that has an otlp-prefix, in the header {KeyHeader}.")
-            : caller;
+        var (address, whyKeyIsNeeded) = (HttpAuthentication.AddressOf(http), WhyKeyIsNeeded(http));
+        try
+        {
+            var caller = BasicAuth.Read(http.Request.Headers.Authorization) is ({ } user, var password)
+                && !HttpAuthentication.IsUnsecured(node, http)
+                    ? VerifyPassword(user, password, address, Sender.Of(http))
+                    : await HttpAuthentication.AuthenticateAsync(node, Otlp, http);
+            if (caller.User != ClientPermissions.Anonymous || whyKeyIsNeeded is null) return caller;
+        }
+        catch (HttpRefusal refusal) when (refusal.Status == Status401Unauthorized && whyKeyIsNeeded is not null
+            && !node.Clients.Access.IsOn)
+        {
+            // An unsecured node rarely has users, so a key is the remedy.
+        }
+
+        throw new HttpRefusal(
+            Status401Unauthorized, $"{whyKeyIsNeeded} Send a write key that has an otlp-prefix, in the header {KeyHeader}.");
     }
 
     /// <summary>An unsecured node trusts its network, which a port for the public is not part of.</summary>
-    private string? WhyKeyIsNeeded(HttpContext http, string address)
-    {
-        if (http.Request.Headers.Origin.Count > 0) return "A web page cannot send OTLP anonymously.";
-
-        var isLocal = TransportSecurity.IsLoopback(address) && !ForwardedClients.IsForwarded(http.Request);
-        return _keys.Count == 0 || isLocal ? null : "This port has write keys, so only the node's own machine may send OTLP anonymously.";
-    }
+    private string? WhyKeyIsNeeded(HttpContext http) =>
+        http.Request.Headers.Origin.Count > 0 ? "A web page cannot send OTLP anonymously."
+        : _keys.Count == 0 || HttpAuthentication.IsLocal(node, http) ? null
+        : "This port has write keys, so only the node's own machine may send OTLP anonymously.";
 
     private HttpCaller VerifyPassword(string user, string password, string address, Sender sender)
     {

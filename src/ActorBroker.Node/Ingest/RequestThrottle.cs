@@ -36,7 +36,7 @@ internal sealed class RequestThrottle(int requestsPerSecond, TimeProvider clock)
         if (pause == TimeSpan.Zero) return;
 
         var aborted = http.Features.Get<LingeringInput>()?.Closed ?? http.RequestAborted;
-        if (ForwardedClients.IsForwarded(http.Request))
+        if (HttpServer.IsForwarded(http.Request))
         {
             http.Response.OnStarting(PauseAsync);
         }

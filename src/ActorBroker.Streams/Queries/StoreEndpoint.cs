@@ -127,6 +127,11 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             {
                 await SendAsync(context, PlainText(HttpStatusCode.Forbidden, HttpServer.CrossSiteMessage)).ConfigureAwait(false);
             }
+            else if (_stores.Credential is null && !HttpServer.IsLocal(context))
+            {
+                var why = $"Without {nameof(StreamStores)}.{nameof(StreamStores.Credential)}, this port refuses forwarded requests.";
+                await SendAsync(context, PlainText(HttpStatusCode.Forbidden, why)).ConfigureAwait(false);
+            }
             else if (!IsAuthenticated(context.Request))
             {
                 context.Response.Headers.WWWAuthenticate = HttpServer.BasicChallenge;

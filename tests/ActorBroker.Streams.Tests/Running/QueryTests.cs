@@ -82,6 +82,17 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
     }
 
     [Fact]
+    public async Task A_port_without_a_credential_refuses_forwarded_requests()
+    {
+        await using var endpoint = await StoreEndpoint.OpenAsync(new(), new Topology("local"), "127.0.0.1", port: 12_000, triesMax: 1000);
+        using var http = new HttpClient { DefaultRequestHeaders = { { "X-Forwarded-For", "192.0.2.1" } } };
+
+        using var response = await http.GetAsync(new Uri($"http://{endpoint.Address}/stores"));
+
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+    }
+
+    [Fact]
     public async Task Tables_can_be_queried_over_HTTP()
     {
         var from = await node.NewTopicAsync(2);

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.MultiNode.Support;
 using ActorBroker.Node;
 using Microsoft.AspNetCore.Http;
 
@@ -52,13 +53,48 @@ public sealed class ForwardedClientTests(ConsoleFixture fixture)
         Assert.All(warnings, text => Assert.Contains(warning!, text, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Without_proxies_the_header_is_ignored()
+    [Theory]
+    [InlineData(Forwarded, "192.0.2.1")]
+    [InlineData(Forwarded, "127.0.0.1")]
+    [InlineData("Forwarded", "for=192.0.2.1")]
+    [InlineData("x-forwarded-proto", "https")]
+    [InlineData("X-Forwarded-Host", "broker.example")]
+    [InlineData("X-Real-IP", "192.0.2.1")]
+    [InlineData("Via", "1.1 proxy")]
+    [InlineData("CF-Connecting-IP", "192.0.2.1")]
+    public async Task A_forwarded_request_is_not_local(string header, string value)
     {
         using var client = new ConsoleClient((await fixture.UnsecuredAsync()).Address);
-        client.Http.DefaultRequestHeaders.Add(Forwarded, "192.0.2.1");
+        client.Http.DefaultRequestHeaders.Add(header, value);
 
-        Assert.Equal(HttpStatusCode.OK, (await client.TryAsync("GET", "session")).Status);
+        foreach (var route in (string[])["topics", "/topics/orders/keys/a", "/subjects", "/iceberg/v1/namespaces"])
+        {
+            var (status, text) = await client.TryAsync("GET", route);
+            Assert.Equal(HttpStatusCode.Unauthorized, status);
+            Assert.Contains("through a proxy", text, StringComparison.Ordinal);
+        }
+    }
+
+    [SkippableFact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_proxy_that_sets_no_header_does_not_open_the_console()
+    {
+        await Nginx.Program.RequireAsync();
+        var (cluster, port) = (await fixture.UnsecuredAsync(), FreePorts.Take());
+        var site = $$"""server { listen 443; location / { proxy_pass {{cluster.Address}}; } }""";
+        await using var nginx = await Nginx.StartAsync(port, site, []);
+        using var client = new ConsoleClient($"http://127.0.0.1:{port}");
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await client.TryAsync("GET", "topics")).Status);
+    }
+
+    [Fact]
+    public async Task The_setting_that_the_refusal_names_opens_the_console_to_a_local_proxy()
+    {
+        await using var cluster = await TestCluster.StartAsync(settings: "broker.http.console-allow-remote = on");
+        cluster.Api.Http.DefaultRequestHeaders.Add(Forwarded, "192.0.2.1");
+
+        Assert.Equal(HttpStatusCode.OK, (await cluster.Api.TryAsync("GET", "topics")).Status);
     }
 
     [Fact]
@@ -71,8 +107,11 @@ public sealed class ForwardedClientTests(ConsoleFixture fixture)
         headers.Add(Forwarded, "192.0.2.1");
         Assert.Contains("you come from 192.0.2.1", (await cluster.Api.TryAsync("GET", "session")).Text, StringComparison.Ordinal);
 
-        // The same connection carries another client's request.
         headers.Remove(Forwarded);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await cluster.Api.TryAsync("GET", "session")).Status);
+
+        // The same connection carries a local client's request.
+        headers.Host = null;
         Assert.Equal(HttpStatusCode.OK, (await cluster.Api.TryAsync("GET", "session")).Status);
 
         headers.Host = "rebound.example";
