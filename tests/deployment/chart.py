@@ -28,7 +28,7 @@ def run(*command, stdin=""):
 
 def helm(*arguments, **values):
     return run("helm", *arguments, next(RELEASE.glob("*.tgz")), "--namespace", "shop", "--values", "-",
-               stdin=json.dumps({"image": {"repository": "actorbroker"}, **values}))
+               stdin=json.dumps({"image": {"repository": "actorbroker"}, "allowUnsecured": "auth" not in values, **values}))
 
 
 def render(**values):

@@ -3,23 +3,33 @@ import unittest
 
 from chart import SECURED, helm, render
 
-INGRESS = {"enabled": True, "host": "kafka.outside.test", "proxies": ["10.0.7.0/24"], "sessionSecret": "sessions"}
+INGRESS = {"enabled": True, "host": "kafka.outside.test", "proxies": ["10.0.7.0/24"], "sessionSecret": "sessions",
+           "className": "nginx"}
+GATEWAY = {"parentRefs": [{"name": "public", "namespace": "gateways", "sectionName": "https"}]}
+ROUTED = {**SECURED, "tls": {"secret": "tls", "caConfigMap": "authority"},
+          "ingress": {**INGRESS, **GATEWAY, "className": ""}}
 INGEST = {"enabled": True, "host": "events.outside.test", "writeKeys": {"shop": {"topic": "clicks", "origins": ["https://shop.test"]}}}
 
 
 class TemplateTests(unittest.TestCase):
     def test_lint_passes(self):
-        for values in {}, SECURED, {**SECURED, "ingress": INGRESS, "ingest": INGEST}:
+        for values in {}, SECURED, {**SECURED, "ingress": INGRESS, "ingest": INGEST}, {**ROUTED, "ingest": {**INGEST, **GATEWAY}}:
             self.assertIn("0 chart(s) failed", helm("lint", "--strict", **values))
 
     def test_unsafe_or_incomplete_values_are_refused_by_name(self):
         for name, values in {
             "image.repository": {"image": {"repository": ""}},
+            "every pod could read": {"allowUnsecured": False},
+            "every pod could join": {"auth": SECURED["auth"], "networkPolicy": False},
+            "ingress.parentRefs, or an ingress class": {**SECURED, "ingress": {**INGRESS, "className": ""}},
+            "sectionName": {**ROUTED, "ingress": {**INGRESS, "parentRefs": [{"name": "public"}]}},
+            "ingress.tlsSecret": {**ROUTED, "ingress": {**INGRESS, **GATEWAY, "tlsSecret": "host"}},
+            "tls.caConfigMap": {**ROUTED, "tls": SECURED["tls"]},
             "replicas": {"replicas": 0},
             "size": {"storage": {"size": "20GB"}},
             "external.firstNodePort": {"external": {"enabled": True, "allowUnsecured": True, "type": "NodePort", "firstNodePort": 65535}},
             "adminSecrets": {"auth": {"adminSecrets": "misspelled"}},
-            "auth.adminSecret": {"auth": {"usersSecret": "users"}},
+            "have no effect without authentication: set auth.adminSecret": {"auth": {"usersSecret": "users"}, "allowUnsecured": True},
             "external.allowUnsecured": {"external": SECURED["external"]},
             "external.domain": {**SECURED, "external": {"enabled": True}},
             "prometheus.basicAuthSecret": {**SECURED, "prometheus": {"serviceMonitor": True}},
@@ -65,7 +75,7 @@ class TemplateTests(unittest.TestCase):
         self.assertIn("ADMIN_SALT", [each["name"] for each in pod["initContainers"][0]["env"]])
 
     def test_an_ingress_for_ingest_leads_to_no_other_port(self):
-        objects = render(ingest=INGEST, ingress={"proxies": INGRESS["proxies"]})
+        objects = render(ingest=INGEST, ingress={"proxies": INGRESS["proxies"], "className": "nginx"})
         self.assertEqual({"Ingress/kafka-ingest", "Service/kafka-ingest"}, objects.keys() - render(ingest=None).keys())
         service = objects["Ingress/kafka-ingest"]["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]
         targets = {port["name"]: port["targetPort"] for port in objects[f"Service/{service['name']}"]["spec"]["ports"]}
@@ -73,6 +83,38 @@ class TemplateTests(unittest.TestCase):
         self.assertIn({"name": targets[service["port"]["name"]], "containerPort": 4318}, node["ports"])
         self.assertIn({"port": 4318}, objects["NetworkPolicy/kafka"]["spec"]["ingress"][0]["ports"])
         self.assertIn('proxies = "10.0.7.0/24"', objects["ConfigMap/kafka"]["data"]["broker.hocon"])
+
+    def test_another_controller_gets_no_annotations_for_nginx(self):
+        ingress = render(**SECURED, ingress={**INGRESS, "className": "traefik"})["Ingress/kafka"]
+        self.assertEqual(({}, "traefik"), (ingress["metadata"]["annotations"], ingress["spec"]["ingressClassName"]))
+
+    def test_http_routes_replace_the_ingresses_and_verify_nodes_that_have_tls(self):
+        for tls, protocol in (ROUTED["tls"], "https"), ({}, "http"):
+            objects = render(**{**ROUTED, "tls": tls, "external": {}}, ingest={**INGEST, **GATEWAY})
+            self.assertEqual([], [name for name in objects if name.startswith("Ingress/")])
+            for name, host, port_name in ("kafka", INGRESS["host"], "http"), ("kafka-ingest", INGEST["host"], "ingest"):
+                route = objects[f"HTTPRoute/{name}"]["spec"]
+                self.assertEqual((GATEWAY["parentRefs"], [host]), (route["parentRefs"], route["hostnames"]))
+                backend, = route["rules"][0]["backendRefs"]
+                port, = (port for port in objects[f"Service/{backend['name']}"]["spec"]["ports"] if port["port"] == backend["port"])
+                self.assertEqual((port_name, protocol), (port["name"], port["appProtocol"]))
+                self.assertEqual(bool(tls), f"BackendTLSPolicy/{name}" in objects)
+                if tls:
+                    policy = objects[f"BackendTLSPolicy/{name}"]["spec"]
+                    self.assertEqual([{"group": "", "kind": "Service", "name": name, "sectionName": port_name}], policy["targetRefs"])
+                    self.assertEqual("kafka.shop.svc.cluster.local", policy["validation"]["hostname"])
+            self.assertIn('proxies = "10.0.7.0/24"', objects["ConfigMap/kafka"]["data"]["broker.hocon"])
+
+    def test_every_port_names_its_protocol(self):
+        for values, grpc in ({}, "kubernetes.io/h2c"), (SECURED, "https"):
+            services = [each for each in render(**values, ingest={"enabled": True}).values() if each["kind"] == "Service"]
+            protocols = {port["name"]: port["appProtocol"] for service in services for port in service["spec"]["ports"]}
+            self.assertEqual(("tcp", grpc), (protocols["kafka"], protocols["ingest-grpc"]))
+
+    def test_nodes_may_leave_only_those_ports_unsecured_that_the_values_leave_so(self):
+        for values, ports in ({}, "kafka,akka"), ({"tls": SECURED["tls"]}, "kafka"), ({"auth": SECURED["auth"]}, "akka"), (SECURED, None):
+            node, = render(**values)["StatefulSet/kafka"]["spec"]["template"]["spec"]["containers"]
+            self.assertEqual(ports, {each["name"]: each.get("value") for each in node["env"]}.get("ACTORBROKER_UNSECURED_PORTS"))
 
     def test_the_upgrade_check_can_be_skipped(self):
         self.assertEqual({"Job/kafka-check"}, render().keys() - render(skipUpgradeCheck=True).keys())

@@ -28,6 +28,11 @@ tls:
   secret: ""
   # Common name of that certificate; only this name may join the cluster. Empty: the release name.
   commonName: ""
+  # Required with parentRefs: a ConfigMap with that ca.crt, by which the Gateway verifies the nodes.
+  caConfigMap: ""
+
+# Permits a cluster in which every pod may read, write and delete all topics. Otherwise auth.adminSecret is required.
+allowUnsecured: false
 
 auth:
   # A secret whose key `password` is that of the super user `admin`. Enables SCRAM, ACLs and the audit log.
@@ -111,19 +116,21 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Serves the console, the HTTP API, the schema registry and the Iceberg catalog through an ingress controller. Needs auth.adminSecret.
+# Serves the console, the HTTP API, the schema registry and the Iceberg catalog by an HTTPRoute or an Ingress. Needs auth.adminSecret.
 ingress:
   enabled: false
   # Required: the host name that clients use, with HTTPS.
   host: ""
-  # Required: the IP ranges of the controller's pods. Any client in them can claim another client's address.
+  # Required: the IP ranges of the Gateway's or controller's pods. Any client in them can claim another client's address.
   proxies: []
   # Required: a secret whose key `secret` has at least 32 random characters, with which the nodes share console sessions.
   sessionSecret: ""
-  # A secret with the host's certificate. Empty: the controller's own.
-  tlsSecret: ""
-  # Empty: the default ingress class.
+  # For an HTTPRoute: the HTTPS listeners of Gateways, as in [{ name: public, namespace: gateways, sectionName: https }]
+  parentRefs: []
+  # For an Ingress instead: its class. One with nginx in its name gets the annotations that ingress-nginx needs.
   className: ""
+  # For an Ingress: a secret with the host's certificate. Empty: the controller's own.
+  tlsSecret: ""
   annotations: {}
 
 # The ports for tracking events and OTLP, 4318 (HTTP) and 4317 (gRPC), on the Service RELEASE-ingest. With tls.secret, they use TLS.
@@ -131,8 +138,10 @@ ingest:
   enabled: false
   # The settings of each key, as in broker.ingest.write-keys: { shop-web: { topic: clicks, origins: ["https://shop.example"] } }
   writeKeys: {}
-  # A host name under which an Ingress serves port 4318 to the internet. It takes proxies and className from `ingress`. Empty: none.
+  # A host name under which port 4318 is served to the internet. It takes proxies and className from `ingress`. Empty: none.
   host: ""
-  # A secret with that host's certificate. Empty: the controller's own.
+  # For an HTTPRoute, as in `ingress`.
+  parentRefs: []
+  # For an Ingress: a secret with that host's certificate. Empty: the controller's own.
   tlsSecret: ""
   annotations: {}

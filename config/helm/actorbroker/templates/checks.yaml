@@ -6,6 +6,12 @@
 {{- if and .external.enabled (not .external.allowUnsecured) (not (and .tls.secret .auth.adminSecret)) }}
 {{- fail "external.enabled would expose an unsecured cluster: set tls.secret and auth.adminSecret, or external.allowUnsecured" }}
 {{- end }}
+{{- if not (or .allowUnsecured .auth.adminSecret) }}
+{{- fail "every pod could read, write and delete all topics: set auth.adminSecret, or allowUnsecured=true" }}
+{{- end }}
+{{- if not (or .allowUnsecured .tls.secret .networkPolicy) }}
+{{- fail "every pod could join the cluster through its Akka port: set tls.secret or networkPolicy, or allowUnsecured=true" }}
+{{- end }}
 {{- if and .external.enabled (not .external.domain) (or .tls.secret (eq .external.type "LoadBalancer")) }}
 {{- fail "external.domain is empty: load balancers and TLS need a DNS name for each node" }}
 {{- end }}

@@ -10,8 +10,8 @@ spec:
   # Without a session secret, a console session belongs to one node.
   sessionAffinity: ClientIP
   ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
-    - { name: http, port: 9644, targetPort: http }
+    - { name: kafka, port: 9092, targetPort: kafka, appProtocol: tcp }
+    - { name: http, port: 9644, targetPort: http, appProtocol: {{ include "actorbroker.httpProtocol" . }} }
 ---
 # The nodes' DNS names, which they need in order to become ready.
 apiVersion: v1
@@ -24,9 +24,9 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "actorbroker.selector" . | nindent 4 }}
   ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
-    - { name: http, port: 9644, targetPort: http }
-    - { name: akka, port: 2551, targetPort: akka }
+    - { name: kafka, port: 9092, targetPort: kafka, appProtocol: tcp }
+    - { name: http, port: 9644, targetPort: http, appProtocol: {{ include "actorbroker.httpProtocol" . }} }
+    - { name: akka, port: 2551, targetPort: akka, appProtocol: tcp }
 ---
 # The pods that are ready and not being deleted. Without any, the preStop hook knows that the whole cluster is being stopped.
 apiVersion: v1
@@ -38,7 +38,7 @@ spec:
   clusterIP: None
   selector: {{- include "actorbroker.selector" . | nindent 4 }}
   ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
+    - { name: kafka, port: 9092, targetPort: kafka, appProtocol: tcp }
 {{- $external := .Values.external }}
 {{- if $external.enabled }}
 {{- range until (int .Values.replicas) }}
@@ -68,6 +68,7 @@ spec:
     - name: external
       port: {{ $external.port }}
       targetPort: external
+      appProtocol: tcp
       {{- if eq $external.type "NodePort" }}
       nodePort: {{ add $external.firstNodePort . }}
       {{- end }}

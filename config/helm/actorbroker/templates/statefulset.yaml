@@ -51,6 +51,10 @@ spec:
             {{- include "actorbroker.env" . | nindent 12 }}
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: HOST_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+            {{- /* A variable, because pods of the previous release would refuse the setting in the ConfigMap that they share. */}}
+            {{- with list (empty .Values.auth.adminSecret | ternary "kafka" "") (empty .Values.tls.secret | ternary "akka" "") | compact }}
+            - { name: ACTORBROKER_UNSECURED_PORTS, value: {{ join "," . | quote }} }
+            {{- end }}
             {{- with .Values.rackLabel }}
             - { name: RACK, valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } } }
             {{- end }}
