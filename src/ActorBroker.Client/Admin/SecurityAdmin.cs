@@ -28,7 +28,7 @@ public static class SecurityAdmin
         }, timeout, ct);
 
     /// <summary>Sets a user's password for all SCRAM mechanisms, creating the user if necessary. The password itself never leaves this
-    /// process.</summary>
+    /// process. ActorBroker closes the connections that authenticated before.</summary>
     /// <exception cref="BrokerException">Nothing was changed; on Apache Kafka, one mechanism may have been.</exception>
     public static Task SetPasswordAsync(
         this BrokerAdmin admin, string user, string password, TimeSpan? timeout = null, CancellationToken ct = default) => ChangeAsync(

@@ -35,11 +35,7 @@ internal static class SessionApi
         Task.FromResult(
             ViewOf(call, call.Services.Sessions.LogIn(call.Context, call.Caller.Address, credentials.User, credentials.Password)));
 
-    public static Task LogOutAsync(ApiCall call)
-    {
-        call.Services.Sessions.LogOut(call.Context);
-        return Task.CompletedTask;
-    }
+    public static Task LogOutAsync(ApiCall call) => call.Services.Sessions.LogOutAsync(call.Context);
 
     private static SessionView ViewOf(ApiCall call, HttpCaller caller) => new(
         caller.User == ClientPermissions.Anonymous ? null : caller.User,

@@ -29,6 +29,7 @@ internal sealed class ConsoleSessions(ConsoleHost host)
 
     /// <summary>Keyed by the hash of the ID, so that lookup timing reveals nothing about it.</summary>
     private readonly ConcurrentDictionary<string, ConsoleSession> _sessions = [];
+    private readonly ClusterLogouts _logouts = new(host);
 
     /// <summary>Null without a session secret.</summary>
     public SharedProtector? Protector { get; } =
@@ -55,15 +56,21 @@ internal sealed class ConsoleSessions(ConsoleHost host)
     public void SignOn(HttpContext context, UserIdentity user, bool isHttps) =>
         Start(context, new(user with { Until = null }, Credential: "", host.Clock.GetUtcNow()), isHttps);
 
-    public void LogOut(HttpContext context)
+    /// <summary>Ends the session on this node at once, and a shared one on all nodes.</summary>
+    /// <exception cref="Refusal">The cluster has not stored the logout yet.</exception>
+    public async Task LogOutAsync(HttpContext context)
     {
-        if (Find(context) is var (key, session))
-        {
-            if (Protector is null) _sessions.TryRemove(key, out _);
-            else Remember(key, session with { IsLoggedOut = true });    // a copy of the cookie could still be unsealed
-        }
-
         Cookies.DeleteCookie(context, CookieName(context), CookieOptions(IsHttps(context)));
+        if (Find(context) is not var (key, session)) return;
+        if (Protector is null)
+        {
+            _sessions.TryRemove(key, out _);
+        }
+        else if (IsValid(session))
+        {
+            Remember(key, session with { IsLoggedOut = true });    // a copy of the cookie could still be unsealed
+            await _logouts.ShareAsync(session, EndOf(session));
+        }
     }
 
     /// <summary>Whether the browser uses HTTPS, which a proxy may have terminated.</summary>
@@ -110,9 +117,12 @@ internal sealed class ConsoleSessions(ConsoleHost host)
     private string? CredentialOf(string user) => Node.Clients.Sasl!.Users.SigningKeyOf(user) is { } key ? Hash(key) : null;
 
     private bool IsValid(ConsoleSession session) =>
-        !session.IsLoggedOut && (session.Credential.Length > 0
-            ? session.Credential == CredentialOf(session.User.Name) && host.Clock.GetUtcNow() < session.StartedAt + PasswordLifetime
-            : host.Clock.GetUtcNow() < session.StartedAt + Node.Settings.Security.SingleSignOn?.SessionLifetime);
+        !session.IsLoggedOut && host.Clock.GetUtcNow() < EndOf(session) && !_logouts.Contains(session)
+        && (session.Credential.Length == 0 || session.Credential == CredentialOf(session.User.Name));
+
+    private DateTimeOffset EndOf(ConsoleSession session) =>
+        session.Credential.Length > 0 ? session.StartedAt + PasswordLifetime
+        : session.StartedAt + Node.Settings.Security.SingleSignOn?.SessionLifetime ?? DateTimeOffset.MinValue;
 
     /// <summary>Evicts the oldest sessions, first the same user's, so that one user cannot log out the others.</summary>
     private void Remember(string key, ConsoleSession session)

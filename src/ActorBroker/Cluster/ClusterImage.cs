@@ -38,6 +38,8 @@ internal sealed record ClusterImage(
     /// <summary>The ACLs.</summary>
     public AclTable Access { get; init; } = AclTable.Empty;
 
+    internal EndedSessions EndedSessions { get; init; } = EndedSessions.Empty;
+
     /// <summary>The groups that override settings.</summary>
     internal ImmutableDictionary<string, GroupConfigured> GroupConfigs { get; init; } = ImmutableDictionary<string, GroupConfigured>.Empty;
 

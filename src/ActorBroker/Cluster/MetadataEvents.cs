@@ -248,6 +248,11 @@ internal sealed record StoredCluster(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Guid[]? DeletedTopics { get; init; }
+
+    [JsonPropertyName("EndedSessions")]
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SessionEnded[]? EndedSessions { get; init; }
 }
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>

@@ -48,6 +48,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Users = (snapshot.Users ?? []).ToImmutableDictionary(user => user.Name, ImageOf),
             // An AclTable is the set of a cluster's ACLs.
             Access = snapshot.Access is { } rules ? new AclTable([.. rules]) : AclTable.Empty,
+            EndedSessions = snapshot.EndedSessions is { } ended ? new(ended) : EndedSessions.Empty,
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
             ClusterVersion = snapshot.ClusterVersion,
             Agreed = new AgreedSettings(snapshot.NodeSettings ?? []),
@@ -72,6 +73,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         Image.Access.Rules.IsEmpty ? null : [.. Image.Access.Rules])
     {
         Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
+        EndedSessions = Image.EndedSessions.All.ToArray() is [_, ..] ended ? ended : null,
         ClusterVersion = Image.ClusterVersion,
         NodeSettings = Image.Agreed.Nodes.IsEmpty ? null : [.. Image.Agreed.Nodes],
         Trash = Image.Trash.IsEmpty ? null : [.. Image.Trash.Values],
@@ -145,9 +147,12 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         {
             GroupConfigs = config.IsEmpty ? Image.GroupConfigs.Remove(config.Group) : Image.GroupConfigs.SetItem(config.Group, config),
         }),
-        UserConfigured user => WithImage(
-            Image with { Users = user.Credentials.Length > 0 ? ImageOf(user).PutInto(Image.Users) : Image.Users.Remove(user.Name) }),
+        UserConfigured user => WithImage(Image with
+        {
+            Users = user.Credentials.Length > 0 ? Image.Users.SetItem(user.Name, ImageOf(user)) : Image.Users.Remove(user.Name),
+        }),
         AccessChanged changed => WithImage(Image with { Access = Image.Access.With(changed.Added, changed.Removed) }),
+        SessionEnded ended => WithImage(Image with { EndedSessions = Image.EndedSessions.With(ended) }),
         ProducerIdsReserved reserved => this with { ProducerIdsEnd = Math.Max(ProducerIdsEnd, reserved.End) },
         _ => throw new InvariantException($"metadata event {change.GetType().Name} is known"),
     };

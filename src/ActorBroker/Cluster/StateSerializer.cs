@@ -48,6 +48,7 @@ internal sealed class StateSerializer(ExtendedActorSystem system) : SerializerWi
         ("group-configured-1", typeof(GroupConfigured)),
         ("user-configured-1", typeof(UserConfigured)),
         ("access-changed-1", typeof(AccessChanged)),
+        ("session-ended-1", typeof(SessionEnded)),
         ("producer-ids-reserved-1", typeof(ProducerIdsReserved)),
         (SnapshotManifest, typeof(StoredCluster)),
         ("metadata-replica-1", typeof(ReplicaState)),
@@ -133,4 +134,5 @@ internal sealed class StateSerializer(ExtendedActorSystem system) : SerializerWi
 [JsonSerializable(typeof(GroupConfigured))]
 [JsonSerializable(typeof(UserConfigured))]
 [JsonSerializable(typeof(AccessChanged))]
+[JsonSerializable(typeof(SessionEnded))]
 internal sealed partial class StateJson : JsonSerializerContext;

@@ -65,6 +65,7 @@ internal static class StoredMetadataValidator
         : snapshot.Groups?.Contains(null!) == true ? "a group is null"
         : snapshot.Groups?.DistinctBy(config => config.Group).Count() < snapshot.Groups?.Length ? "two groups have the same name"
         : snapshot.Groups?.Any(config => IsProblem(ProblemOf(config.Share ?? []))) == true ? "a group's setting is null"
+        : snapshot.EndedSessions?.Contains(null!) == true ? "a session is null"
         : snapshot.Users?.Contains(null!) == true ? "a user is null"
         : snapshot.Users?.DistinctBy(user => user.Name).Count() < snapshot.Users?.Length ? "two users have the same name"
         : (snapshot.Users ?? []).Select(ProblemOf).FirstOrDefault(IsProblem) ?? ProblemOf(snapshot.Access ?? [])

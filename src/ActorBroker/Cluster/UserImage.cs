@@ -9,13 +9,6 @@ internal sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cr
 {
     private const int NameLengthMax = 255;
 
-    /// <summary>Stays the same object across password changes, but not when the user is deleted and created again. Not stored.</summary>
-    internal object Identity { get; private init; } = new();
-
-    /// <summary>Adds this user, or replaces the credentials of the existing one.</summary>
-    internal ImmutableDictionary<string, UserImage> PutInto(ImmutableDictionary<string, UserImage> users) =>
-        users.SetItem(Name, users.TryGetValue(Name, out var existing) ? this with { Identity = existing.Identity } : this);
-
     /// <summary>Why the user name is invalid; null if it is valid.</summary>
     public static string? ProblemOf(string name)
     {

@@ -104,6 +104,7 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Seriali
         ["ChangeQuota"] = typeof(ChangeQuota),
         ["ChangeUsers"] = typeof(ChangeUsers),
         ["ChangeAccess"] = typeof(ChangeAccess),
+        ["LogOutSession"] = typeof(LogOutSession),
         ["ConfigureGroup"] = typeof(ConfigureGroup),
         ["MetadataBarrier"] = typeof(MetadataBarrier),
         ["RestoreMetadata"] = typeof(RestoreMetadata),

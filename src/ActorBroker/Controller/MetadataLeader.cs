@@ -195,6 +195,9 @@ internal sealed class MetadataLeader : IMetadataLeader
             case ChangeAccess change:
                 _access.Change(change, sender);
                 break;
+            case LogOutSession end:
+                SessionCommands.Execute(this, end, sender);
+                break;
             case MetadataBarrier barrier:
                 RestoreCommands.Execute(this, barrier, sender);
                 break;

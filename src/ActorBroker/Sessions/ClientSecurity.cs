@@ -15,9 +15,6 @@ internal sealed record ClientSecurity(AccessSettings Access, CertificateUser Cer
     /// <inheritdoc cref="Security.SecuritySettings.CertificateRules"/>
     public NameRules CertificateRules { get; init; } = NameRules.Default;
 
-    /// <summary>broker.security.disconnect-on-password-change</summary>
-    public bool DisconnectsOnPasswordChange { get; init; }
-
     /// <summary>Logs a warning about what a client configures, at a limited rate.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 

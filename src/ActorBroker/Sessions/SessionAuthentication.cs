@@ -26,11 +26,6 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
     private string? _certificateRefusal;
     private ScramCredential? _password;
     private bool _isCredentialRevoked;
-
-    /// <summary>The <see cref="UserImage.Identity"/> of the authenticated user: an object that survives password changes, but not deleting
-    /// and recreating the user.</summary>
-    private object? _identity;
-    private ImmutableDictionary<string, UserImage>? _usersAtHandshake;
     private TimeSpan _expiresAt = TimeSpan.MaxValue;
     private ImmutableDictionary<string, UserImage>? _lastCheckedUsers;
 
@@ -109,7 +104,6 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
         }
 
         (_exchange, _mechanism, _areTokensRaw) = (sasl.Begin(mechanism), mechanism, areTokensRaw);
-        _usersAtHandshake = node.Metadata.Current.Users;
         return ErrorCode.None;
     }
 
@@ -138,14 +132,12 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
             return $"it was {Permissions.User}, and now authenticates as {step.User}";
         }
 
-        var identity = node.Metadata.Current.Users.GetValueOrDefault(step.User!)?.Identity;
-        if (step.Password is { } password && !IsValid(step.User!, password, _usersAtHandshake?.GetValueOrDefault(step.User!)?.Identity))
+        if (step.Password is { } password && !node.Security.Sasl!.Users.Has(step.User!, password))
         {
             return "its password was changed while it authenticated";
         }
 
         Permissions.Identity = new UserIdentity(step.User!) { Groups = step.Groups, Until = step.Until };
-        (_identity, _usersAtHandshake) = (identity, null);
         (_isAuthenticated, _password, _lastCheckedUsers, _isCredentialRevoked) = (true, step.Password, null, false);
         _expiresAt = lifetime == TimeSpan.MaxValue ? lifetime : node.Now() + lifetime;
         return null;
@@ -181,22 +173,11 @@ internal sealed class SessionAuthentication(NodeServices node, IClientConnection
         return _certificateRefusal;
     }
 
-    /// <summary>By default, a password change leaves the user's connections open, as in Kafka. Deleting the user closes them, even if the
-    /// user is created again.</summary>
-    private bool IsValid(string user, ScramCredential password, object? identity) => node.Security.Sasl!.Users.Has(user, password)
-        || (!node.Security.DisconnectsOnPasswordChange && node.Metadata.Current.Users.TryGetValue(user, out var now)
-            && now.Identity == identity);
-
     private bool IsCredentialRevoked()
     {
         if (_password is not null && node.Metadata.Current.Users is var users && !ReferenceEquals(users, _lastCheckedUsers))
         {
-            (_lastCheckedUsers, _isCredentialRevoked) = (users, !IsValid(Permissions.User, _password, _identity));
-            if (!_isCredentialRevoked)
-            {
-                // Loading a metadata snapshot replaces the identity objects.
-                _identity = users.GetValueOrDefault(Permissions.User)?.Identity;
-            }
+            (_lastCheckedUsers, _isCredentialRevoked) = (users, !node.Security.Sasl!.Users.Has(Permissions.User, _password));
         }
 
         return _isCredentialRevoked;

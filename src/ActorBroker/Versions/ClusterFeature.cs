@@ -26,10 +26,13 @@ internal sealed record ClusterFeature(string Name)
     /// <summary>The previous release would forget which topics have the default replication factor.</summary>
     public static readonly ClusterFeature GrowingTopics = new("topics whose replication factor grows with the cluster");
 
+    /// <summary>Until then, a logout ends a shared console session only on the node that receives it.</summary>
+    public static readonly ClusterFeature Logouts = new("logouts that reach every node");
+
     /// <summary>The features of <see cref="BrokerRelease.Current"/>. They leave this table, with their checks, when the next release
     /// begins.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } =
-        [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables, SharedLog, AclRanges, GrowingTopics];
+        [SinkHolds, TableForgetting, UnindexedErasures, RestoredTables, SharedLog, AclRanges, GrowingTopics, Logouts];
 
     /// <summary>The error for a request that needs this feature too early.</summary>
     public string Refusal => $"the cluster does not support {Name} yet: upgrade all nodes to {BrokerRelease.Current.Name} or later, "

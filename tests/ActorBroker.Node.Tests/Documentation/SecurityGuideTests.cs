@@ -78,7 +78,7 @@ public sealed class SecurityGuideTests : IDisposable
     {
         const string ListAll = "actorbroker acls list";
         foreach (var rule in (string[])["billing reader", "--from", "'shop.*'", "deny"]) await _terminal.RunAsync(_recipe.Next(rule));
-        await _terminal.RunAsync(_recipe.Next("acls list"), @"10\.0\.0\.7");
+        await _terminal.RunAsync(_recipe.Next("acls list"), @"10\.0\.7\.0/24");
         await _terminal.RunAsync(ListAll, "secrets");
 
         await _terminal.RunAsync(_recipe.Next("acls remove"));

@@ -142,6 +142,7 @@ internal static class ControllerSamples
             Request,
             [new PasswordChange("alice", ScramMechanism.Sha256, ScramCredential.Of(ScramMechanism.Sha256, "x", [1, 2])),
                 new PasswordChange("bob", ScramMechanism.Sha512, null)]),
+        new LogOutSession(Request, new("alice", 7)),
         new ChangeAccess(Request, [new AccessRule(ResourceKind.Topic, "orders", true, "User:alice", "*", AccessOperation.Read, true)], []),
     ];
 

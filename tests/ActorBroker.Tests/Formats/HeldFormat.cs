@@ -8,7 +8,10 @@ internal static class HeldFormat
     /// <summary>Types, properties, constants and enum members that a <c>ClusterFeature</c> gates, as "Type" or "Type.Member". A JSON
     /// property has its stored name. The samples leave these unset, so the golden bytes still show that they are omitted.</summary>
     private static readonly string[] WrittenAfterFinalization =
-        ["TopicSetting.table.retention.ms", "CheckpointKind.SharedLog", "CheckpointKind.SharedTail", "TopicCreated.HasDefaultFactor"];
+    [
+        "TopicSetting.table.retention.ms", "CheckpointKind.SharedLog", "CheckpointKind.SharedTail", "TopicCreated.HasDefaultFactor",
+        "SessionEnded", "StoredCluster.EndedSessions",
+    ];
 
     /// <summary>JSON properties that are written at once, because the held release skips them, and drops them when it writes.</summary>
     private static readonly string[] SkippedByHeldRelease =

@@ -16,13 +16,28 @@ public sealed class SecurityRequestTests(SecuredNode secured) : IClassFixture<Se
     [InlineData(Group, "g", Write, "User:a", "*", true)]
     [InlineData(TransactionalId, "x", Read, "User:a", "*", true)]
     [InlineData(Cluster, "kafka-cluster", Read, "User:a", "*", true)]
-    [InlineData(Topic, "t", Read, "Group:devs", "*", true)]
-    [InlineData(Topic, "t", Read, "User:a", "app.example", true)]
+    [InlineData(Topic, "t", Read, "User:a", "10.0.7.9/24", true)]
+    [InlineData(Topic, "t", Read, "User:a", "2001:DB8::/32", true)]
+    [InlineData(Topic, "t", Read, "User:a", "::ffff:10.0.0.7", true)]
+    [InlineData(Topic, "t", Read, "User:system:serviceaccount:a", "*", true)]
+    [InlineData(Topic, "t", Read, "User:a", "app.example", false)]
+    [InlineData(Topic, "t", Read, "User:a", "10.0.0.0/33", false)]
+    [InlineData(Topic, "t", Read, "User:a", "10.0/8", false)]
+    [InlineData(Topic, "t", Read, "User:a", "010.0.0.1", false)]
+    [InlineData(Topic, "t", Read, "User:a", "[::1]:80", false)]
+    [InlineData(Topic, "t", Read, "User:a", "::ffff:10.0.0.0/8", false)]
+    [InlineData(Group, "g", Write, "User:a", "app.example", false)]
+    [InlineData(Topic, "t", Read, "Group:devs", "*", false)]    // the node has no groups claim
+    [InlineData(Topic, "t", Read, "User:CN=a,O=Example", "*", false)]
+    [InlineData(Topic, "t", Read, "user:a", "*", false)]
+    [InlineData(Topic, "t", Read, "User: a", "*", false)]
+    [InlineData(Topic, "t", Read, "User:User:a", "*", false)]
+    [InlineData(Topic, "orders*", Read, "User:a", "*", false)]
     [InlineData(User, "User:b", CreateTokens, "User:a", "*", true)]
     [InlineData(Topic, "t", Read, "a", "*", false)]
     [InlineData(Topic, "t", Any, "User:a", "*", false)]
     [InlineData(Cluster, "other", Read, "User:a", "*", false)]
-    public async Task Acl_is_stored_and_deleted_if_Kafka_accepts_it(
+    public async Task Acl_is_stored_and_deleted_unless_it_is_invalid_or_would_miss_its_clients(
         sbyte resource, string name, sbyte operation, string principal, string host, bool isAccepted)
     {
         var acl = new CreateAclsRequest.AclCreation
@@ -51,6 +66,25 @@ public sealed class SecurityRequestTests(SecuredNode secured) : IClassFixture<Se
 
         Assert.Equal(isAccepted ? ErrorCode.None : ErrorCode.InvalidRequest, (ErrorCode)created.Results[0].ErrorCode);
         Assert.Equal(isAccepted ? 1 : 0, deleted.FilterResults[0].MatchingAcls.Count);
+    }
+
+    [Fact]
+    public async Task Deny_for_a_super_user_is_refused()
+    {
+        var deny = new CreateAclsRequest.AclCreation
+        {
+            ResourceType = Topic,
+            ResourceName = "t",
+            ResourcePatternType = Literal,
+            Principal = "User:admin",
+            Host = "*",
+            Operation = Read,
+            PermissionType = 2,
+        };
+
+        var created = await secured.Admin.AskAsync<CreateAclsResponse>(new CreateAclsRequest { Creations = [deny] }, 3);
+
+        Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)created.Results[0].ErrorCode);
     }
 
     /// <summary>A reset can discard the response, and it crashes @platformatic/kafka.</summary>
@@ -88,38 +122,44 @@ public sealed class SecurityRequestTests(SecuredNode secured) : IClassFixture<Se
         Assert.Equal(ErrorCode.UnacceptableCredential, await RemoveAsync(""));
     }
 
-    [Fact]
-    public async Task Connection_survives_a_password_change_but_not_the_removal_of_its_user()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Password_change_or_removal_closes_the_connections_of_the_user(bool isRemoved)
     {
         await SetPasswordAsync(secured.Admin, "shop");
         await using var shop = await SecuredNode.ConnectAsync(secured.Node, "shop");
-        foreach (var password in new[] { SecuredNode.Password, "crayon" })
-        {
-            Assert.Equal(ErrorCode.None, await SetPasswordAsync(secured.Admin, "shop", password));
-            Assert.NotEmpty((await shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9)).Brokers);
-        }
 
-        await RemoveAsync("shop");
+        Assert.Equal(ErrorCode.None, await (isRemoved ? RemoveAsync("shop") : SetPasswordAsync(secured.Admin, "shop", "crayon")));
         await SetPasswordAsync(secured.Admin, "shop");
-
-        await Assert.ThrowsAnyAsync<IOException>(() => shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
-    }
-
-    [Fact]
-    public async Task Password_change_closes_connections_if_configured()
-    {
-        await using var node = await SecuredNode.StartAsync(null, "broker.security.disconnect-on-password-change=on");
-        await using var admin = await SecuredNode.ConnectAsync(node);
-        await SetPasswordAsync(admin, "shop");
-        await using var shop = await SecuredNode.ConnectAsync(node, "shop");
-
-        await SetPasswordAsync(admin, "shop", "crayon");
 
         await Assert.ThrowsAnyAsync<IOException>(() => shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
     }
 
     [Theory]
+    [InlineData("User:bob", "write bob")]
+    [InlineData("Group:devs", "cannot name a group")]
+    [InlineData("*", "the default")]
+    public async Task Quota_for_a_principal_is_refused_but_can_be_removed(string user, string remedy)
+    {
+        Assert.Contains(remedy, (await AlterQuotaAsync(remove: false)).ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(0, (await AlterQuotaAsync(remove: true)).ErrorCode);
+
+        async Task<AlterClientQuotasResponse.EntryData> AlterQuotaAsync(bool remove)
+        {
+            var entry = new AlterClientQuotasRequest.EntryData
+            {
+                Entity = [new() { EntityType = "user", EntityName = user }],
+                Ops = [new() { Key = "producer_byte_rate", Value = 1000, Remove = remove }],
+            };
+            return (await secured.Admin.AskAsync<AlterClientQuotasResponse>(new AlterClientQuotasRequest { Entries = [entry] }, 1))
+                .Entries[0];
+        }
+    }
+
+    [Theory]
     [InlineData("a, b", "User:a", "User:b")]
+    [InlineData("a, User:b", "User:a", "User:b")]
     [InlineData("User:a, User:b", "User:a", "User:b")]
     [InlineData("User:CN=a,O=Example; User:b", "User:CN=a,O=Example", "User:b")]
     public void Super_users_may_be_written_as_in_Kafka(string setting, params string[] principals)

@@ -101,7 +101,7 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task Waiting_fetch_completes_after_a_password_change_and_is_disconnected_after_a_removal(bool isRemoved)
+    public async Task Waiting_fetch_is_disconnected_after_a_password_change_or_a_removal(bool isRemoved)
     {
         var partition = Topic("t", 1);
         SetCredentials(Known);
@@ -113,31 +113,11 @@ public sealed class AuthenticationSequenceTests : KafkaKit
         SetCredentials(isRemoved ? [] : Another);
         partition.Reply(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("a")), new Offset(1), new Offset(1), Offset.Zero));
 
-        if (isRemoved)
-        {
-            await Assert.ThrowsAsync<EndOfStreamException>(() => response);
-        }
-        else
-        {
-            Assert.False((await response).Responses[0].Partitions[0].Records!.Value.IsEmpty);
-        }
+        await Assert.ThrowsAsync<EndOfStreamException>(() => response);
     }
 
     [Fact]
-    public void Exchange_that_began_before_a_password_change_completes()
-    {
-        SetCredentials(Known);
-        var authentication = new SessionAuthentication(Secured(AuthenticationSettings.None), new ProbedConnection());
-        authentication.Begin("SCRAM-SHA-256", areTokensRaw: false);
-
-        SetCredentials(Another);
-
-        Assert.Null(authentication.ApplyStep(new SaslStep([], "alice") { Password = Known[0] }, TimeSpan.MaxValue));
-        Assert.Null(authentication.WhyExpired());
-    }
-
-    [Fact]
-    public void Exchange_fails_when_the_name_now_belongs_to_another_user()
+    public void Exchange_fails_when_the_password_has_changed_meanwhile()
     {
         var authentication = new SessionAuthentication(Secured(AuthenticationSettings.None), new ProbedConnection());
         _users["alice"] = Another;
@@ -226,7 +206,7 @@ public sealed class AuthenticationSequenceTests : KafkaKit
     private void SetCredentials(ImmutableArray<ScramCredential> credentials)
     {
         _users["alice"] = credentials;
-        Image = Image with { Users = credentials.IsEmpty ? Image.Users.Clear() : new UserImage("alice", credentials).PutInto(Image.Users) };
+        Image = Image with { Users = credentials.IsEmpty ? Image.Users.Clear() : Image.Users.SetItem("alice", new("alice", credentials)) };
     }
 
     private ProbedConnection Open()

@@ -45,14 +45,16 @@ public sealed class SharedSessionTests(SharedSessionTests.Fixture fixture) : ICl
     }
 
     [Fact]
-    public void A_node_refuses_a_copy_of_a_cookie_that_was_logged_out_there()
+    public async Task Every_node_refuses_a_copy_of_a_cookie_that_was_logged_out()
     {
-        var (node, request) = (Node(), RequestAfter(context => Node().SignOn(context, UserWith(groups: 1), isHttps: true)));
+        var user = UserWith(groups: 1) with { Name = "leaver" };
+        var (node, request) = (Node(), RequestAfter(context => Node().SignOn(context, user, isHttps: true)));
         Assert.NotNull(node.UserOf(request));
 
-        node.LogOut(request);
+        await node.LogOutAsync(request);
 
         Assert.Null(node.UserOf(request));
+        Assert.Null(Node().UserOf(request));
     }
 
     [Fact]

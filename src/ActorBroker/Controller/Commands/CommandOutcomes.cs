@@ -47,7 +47,7 @@ internal static class CommandOutcomes
             RemoveNode remove => Changed(remove.Node),
             ConfigureGroup => new GroupConfigChanged(command.Id),
             ChangeQuota => new QuotaChanged(command.Id),
-            ChangeUsers or ChangeAccess => new SecurityChanged(command.Id),
+            ChangeUsers or ChangeAccess or LogOutSession => new SecurityChanged(command.Id),
             _ => Unknown(command),
         };
 
