@@ -10,7 +10,8 @@ internal sealed record BrokerRelease(string Name, int Version, int Format, param
 
     /// <summary>The release that introduced this program's metadata version. Later releases that store nothing new share it, so their
     /// nodes can return to this one at any time.</summary>
-    public static readonly BrokerRelease Current = new("2.0.0", 14, Format: 9, "broker.storage.shared-log-size") { OldestPeer = Previous };
+    public static readonly BrokerRelease Current =
+        new("2.0.0", 14, Format: 9, "broker.storage.shared-log-size", "broker.security.unsecured-ports") { OldestPeer = Previous };
 
     /// <summary>The only other release whose nodes it works with, and whose formats it writes until the upgrade is finalized.</summary>
     public BrokerRelease OldestPeer { get => field ?? this; private init; }

@@ -78,7 +78,7 @@ public sealed class SecurityTests : IDisposable
         Assert.Empty((await RunAsync(administrator, "", "acls", "allow", "shop", "read", "--topic", "t")).Ok().Error);
         Assert.Matches(
             "no SCRAM user shpo", (await RunAsync(administrator, "", "acls", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
-        Assert.Matches("is a super-user", (await RunAsync(administrator, "", "acls", "deny", "admin", "all", "--topic", "t")).Error);
+        Assert.Matches("^error.*super-user", (await RunAsync(administrator, "", "acls", "deny", "admin", "all", "--topic", "t")).Error);
         (await RunAsync(administrator, "", "users", "remove", "User:shop")).Ok();
         Assert.Contains(
             "wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
