@@ -21,7 +21,11 @@ internal sealed class ListTrashHandler() : RequestHandler<ListTrashRequest>(ApiK
         }
 
         var response = new ListTrashResponse();
-        var mayRestore = topic.Length > 0 && request.Authentication.Permissions.Allows(AccessOperation.Read, ResourceKind.Topic, topic);
+
+        // A restore from the trash reads the topic, and one from a backup only writes it.
+        var permissions = request.Authentication.Permissions;
+        var mayRestore = topic.Length > 0 && (permissions.Allows(AccessOperation.Read, ResourceKind.Topic, topic)
+            || permissions.Allows(AccessOperation.Write, ResourceKind.Topic, topic));
         TrashRequests.Operation(request, response, data => response.Trash = data)
             .Send(node.Trash, new MeasureTrash(request.SubRequestId(0), entries, IncludesRoom: mayRestore));
     }
