@@ -1,7 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Commands;
-using ActorBroker.Messages;
 using ActorBroker.Versions;
 using Akka.Actor;
 using Microsoft.AspNetCore.Http;
@@ -37,7 +36,7 @@ internal sealed class ClusterLogouts(ConsoleHost host)
     {
         while (!host.Node.Ended.IsCompleted && host.Clock.GetUtcNow() < end && !await TryStoreAsync(session))
         {
-            await Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(1), host.Clock), host.Node.Ended);
+            await Task.Delay(TimeSpan.FromSeconds(1), host.Clock);
         }
     }
 
