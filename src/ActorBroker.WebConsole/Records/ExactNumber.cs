@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace ActorBroker.WebConsole.Records;
@@ -5,6 +6,8 @@ namespace ActorBroker.WebConsole.Records;
 /// <summary>A decimal number of any length, in its text. A double or a decimal would round long IDs to the same value.</summary>
 internal readonly ref struct ExactNumber
 {
+    private static readonly SearchValues<byte> MantissaBytes = SearchValues.Create("0123456789."u8);
+
     /// <summary>From the first to the last digit that is not 0. The decimal point may be among them.</summary>
     private readonly ReadOnlySpan<byte> _digits;
 
@@ -25,7 +28,7 @@ internal readonly ref struct ExactNumber
     {
         number = default;
         var unsigned = text is [(byte)'-' or (byte)'+', ..] ? text[1..] : text;
-        var (end, exponent) = (unsigned.IndexOfAnyExcept("0123456789."u8), 0);
+        var (end, exponent) = (unsigned.IndexOfAnyExcept(MantissaBytes), 0);
         var mantissa = end < 0 ? unsigned : unsigned[..end];
         var hasValidEnd = end < 0 || (unsigned[end] is (byte)'e' or (byte)'E'
             && int.TryParse(unsigned[(end + 1)..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent));

@@ -39,7 +39,7 @@ internal sealed class RecordSearch
         {
             var next = !_scans.TrueForAll(scan => scan.IsDone)
                 ? _query with { From = Remaining(_query.From, range => range.From), To = Remaining(_query.To, range => range.To) }
-                : _query.Deferred is { } deferred ? _query with { From = deferred.From, To = deferred.To, Deferred = null }
+                : _query.Deferred is { } deferred ? _query with { From = deferred.From, To = EndsOf(deferred), Deferred = null }
                 : null;
             var stop = next is null ? SearchStop.End : IsFull ? SearchStop.Limit : SearchStop.Work;
             return new SearchEnd(stop, Progress, next, _ends, _offline);
@@ -130,6 +130,10 @@ internal sealed class RecordSearch
     private Dictionary<int, long> Remaining(IReadOnlyDictionary<int, long>? requested, Func<(long From, long To), long> bound) =>
         _scans.Select(scan => KeyValuePair.Create(scan.Partition, bound(scan.RemainingRange)))
             .Concat(requested?.Where(each => _offline.Contains(each.Key)) ?? []).ToDictionary();
+
+    /// <summary>A partition that was offline at first has no deferred range. If it has returned, all of it was searched.</summary>
+    private Dictionary<int, long> EndsOf(SearchRanges deferred) =>
+        deferred.To.UnionBy(_scans.Select(scan => KeyValuePair.Create(scan.Partition, 0L)), each => each.Key).ToDictionary();
 
     /// <summary>No record before the first one of <c>Since</c> can match. <c>Until</c> gives no such bound, because an old timestamp may
     /// come at any offset.</summary>
