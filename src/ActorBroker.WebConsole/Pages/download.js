@@ -1,9 +1,9 @@
 // Saving payloads and search results as files.
 import { lines, path } from './api.js';
-import { h, replace } from './dom.js';
+import { h } from './dom.js';
 import { count, number } from './format.js';
 import { actionDialog, field, input } from './forms.js';
-import { muted } from './widgets.js';
+import { filterFacts } from './search-query.js';
 
 const recordsMax = 100_000;
 const charactersMax = 256 * 1024 * 1024;
@@ -36,33 +36,31 @@ function lineOf({ partition, offset, time, key, value, headers, headerCount }) {
 }
 
 export function downloadRecords(view, topic, search) {
-  const progress = h('div.status');
-  const closed = new AbortController();
-  const { element } = actionDialog(view, {
+  actionDialog(view, {
     title: 'Download the matching records',
     verb: 'Download',
     content: [
-      field('At most', input('most', { type: 'number', required: true, min: 1, max: recordsMax, value: 1000 }), 'One JSON object per line, decoded as in the list.'),
-      progress,
+      filterFacts(search),
+      field('At most', input('most', { type: 'number', required: true, min: 1, max: recordsMax, value: 1000 }),
+        `One JSON object per line, decoded as in the list, the ${search.order} first.`),
     ],
-    async act({ most }) {
-      const [parts, offline, signal] = [[], new Set(), AbortSignal.any([closed.signal, view.signal])];
+    async act({ most }, form, { signal, report }) {
+      const [parts, offline] = [[], new Set()];
       let characters = 0, next = search;
       while (next && parts.length < most) {
         const query = { ...next, isExport: true, limit: Math.min(500, most - parts.length) };
         next = null;
-        for await (const { record, end } of lines(path`topics/${topic}/search`, query, signal)) {
+        report(`${number(parts.length)} found`, parts.length, Number(most));
+        for await (const { record, end } of lines(path`topics/${topic.name}/search`, query, signal)) {
           if (record) characters += parts[parts.push(lineOf(record)) - 1].length;
           if (characters > charactersMax) throw new Error(`A download holds 256 MiB. Ask for fewer than ${count(parts.length, 'record')}, or use actorbroker consume.`);
           next = end?.next;
           end?.offline.forEach(partition => offline.add(partition));
         }
-        replace(progress, muted(`${number(parts.length)} found`));
       }
-      save(`${topic}.jsonl`, parts);
+      save(`${topic.name}.jsonl`, parts);
       if (offline.size) throw new Error(`Downloaded, except for partitions without a leader: ${[...offline].join(', ')}.`);
       return `${count(parts.length, 'record')} downloaded${next ? '; there may be more' : ''}.`;
     },
   });
-  element.addEventListener('close', () => closed.abort());
 }

@@ -1,52 +1,55 @@
 // The records of a topic. The node searches, and results are shown as they arrive.
 import { href, lines, path } from './api.js';
 import { pickColumns, valueColumns } from './columns.js';
-import { h, replace, update } from './dom.js';
+import { copyRecords } from './copy.js';
+import { h, update } from './dom.js';
 import { downloadRecords } from './download.js';
-import { count, fromField, moment, number, numberOrNull, size, toField } from './format.js';
-import { actionDialog, check, field, input, select, valuesOf } from './forms.js';
+import { count, fromField, moment, number, size, toField, zone } from './format.js';
+import { check, field, input, select, valuesOf } from './forms.js';
 import { preview } from './payload.js';
 import { showRecord } from './record.js';
+import { isFiltered, queryOf } from './search-query.js';
 import { bar, button, empty, muted, notice, table } from './widgets.js';
 
 const shownMax = 1000;
 const followMs = 2000;
 const decoders = [['', 'Automatic'], ['text', 'Text (UTF-8)'], ['bytes', 'Bytes'], ['integer', 'Integer'], ['float', 'Float'], ['uuid', 'UUID'], ['window', 'Window key']];
 
-const queryOf = ({ text, key, header, since, until, partition, offset, order, where, keyDecoder, valueDecoder }) => ({
-  where: where || null,
-  keyDecoder: keyDecoder || 'auto',
-  valueDecoder: valueDecoder || 'auto',
-  text: text || null,
-  key: key || null,
-  header: header || null,
-  since: since || null,
-  until: until || null,
-  partition: numberOrNull(partition),
-  offset: numberOrNull(offset),
-  order: order || 'newest',
-});
-
 export function recordsTab(view, topic) {
   if (!topic.may('read')) return empty('You may not read the records of this topic.');
   const results = new Results(view, topic);
   const follow = check('Follow', { checked: view.query.follow !== 'off', onchange: event => view.setQuery({ follow: event.target.checked ? null : 'off' }) });
-  const onsubmit = event => {
+  const form = searchForm(view.query, topic, event => {
     event.preventDefault();
-    const values = valuesOf(event.target);
+    search();
+  });
+  let searched = JSON.stringify(valuesOf(form));
+
+  function search() {
+    const values = valuesOf(form);
+    searched = JSON.stringify(values);
     view.setQuery({ ...values, since: fromField(values.since), until: fromField(values.until), order: values.order === 'newest' ? null : values.order });
     results.search(queryOf(view.query));
+  }
+
+  // A filter that is only typed is searched first, so that the form, the list and the action agree.
+  const onShown = act => () => {
+    if (JSON.stringify(valuesOf(form)) !== searched) {
+      if (!form.reportValidity()) return;
+      search();
+    }
+    act(view, topic, queryOf(view.query));
   };
 
   results.search(queryOf(view.query));
   if (view.query.record) showRecord(view, topic, view.query.record);
   return [
-    searchForm(view.query, topic, onsubmit),
+    form,
     h('section.card',
       h('div.card-bar', results.status, h('div.actions', follow,
         button('Columns', () => results.pickColumns(), 'small'),
-        button('Download', () => downloadRecords(view, topic.name, queryOf(view.query)), 'small'),
-        button('Copy to topic', () => copy(view, topic), 'small'))),
+        button('Download', onShown(downloadRecords), 'small'),
+        button('Copy to topic', onShown(copyRecords), 'small'))),
       results.element),
   ];
 }
@@ -66,8 +69,8 @@ function searchForm(query, topic, onsubmit) {
         field('Key', input('key', { value: query.key, placeholder: 'the whole key' })),
         field('Header', input('header', { value: query.header, placeholder: 'name, or name=text' })),
         field('Partition', input('partition', { type: 'number', min: 0, max: topic.partitions - 1, value: query.partition, placeholder: 'all' })),
-        field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) })),
-        field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
+        field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) }), `In ${zone()}.`),
+        field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) }), 'Exclusive.'),
         field('Begin at offset', input('offset', { type: 'number', min: 0, value: query.offset })),
         field('Key decoder', select('keyDecoder', decoders, query.keyDecoder, { onchange })),
         field('Value decoder', select('valueDecoder', decoders, query.valueDecoder, { onchange })))));
@@ -185,9 +188,9 @@ class Results {
     update(this.element,
       h('div', this.#failure && notice('error', this.#failure.message)),
       h('div', end?.offline.length > 0 && notice('warning', `Skipped partitions without a leader: ${end.offline.join(', ')}.`)),
-      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No matching records.' : 'No records here.'),
+      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(isFiltered(this.#query) ? 'No matching records.' : 'No records here.'),
       end?.next && h('div.pager',
-        end.stop === 'work' && muted('The search reached its time or size limit.'),
+        end.stop === 'work' && muted('The search paused at its time or size limit. More records may match.'),
         button(end.stop === 'work' ? 'Continue' : 'More', () => this.#more(end.next))));
   }
 
@@ -221,39 +224,4 @@ class Results {
       ...valueColumns(this.#view),
     ], this.#records));
   }
-}
-
-/** Copies all matching records in a series of bounded requests, until it is done or the dialog is closed. */
-function copy(view, topic) {
-  const progress = h('div.status');
-  const closed = new AbortController();
-  const signal = AbortSignal.any([closed.signal, view.signal]);
-  const { element } = actionDialog(view, {
-    title: 'Copy records to another topic',
-    verb: 'Copy',
-    content: [
-      h('p', 'All matching records are copied, the oldest first, with their keys, headers and times.'),
-      field('To topic', input('target', { required: true }), 'It has to exist.'),
-      progress,
-    ],
-    async act({ target }) {
-      const wanted = queryOf(view.query);
-
-      // In a newest-first search, the offset is the last one to include.
-      const to = wanted.order === 'newest' && wanted.offset != null ? Object.fromEntries(Array.from({ length: topic.partitions }, (_, i) => [i, wanted.offset + 1])) : null;
-      let query = { ...wanted, to, offset: to ? null : wanted.offset, limit: 100_000 }, copied = 0, offline = [];
-      while (query) {
-        const current = query;
-        query = null;
-        for await (const line of lines(path`topics/${topic.name}/copy/${target}`, current, signal)) {
-          const { records, total, found } = line.progress ?? line.end.progress;
-          replace(progress, bar('Progress of the copy', records, total), muted(`${number(copied + found)} copied`));
-          if (line.end) [query, copied, offline] = [line.end.next, copied + found, [...offline, ...line.end.offline]];
-        }
-      }
-      if (offline.length) throw new Error(`Copied, except for partitions without a leader: ${[...new Set(offline)].join(', ')}.`);
-      return `${count(copied, 'record')} copied to ${target}.`;
-    },
-  });
-  element.addEventListener('close', () => closed.abort());
 }

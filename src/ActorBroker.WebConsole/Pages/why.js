@@ -1,7 +1,7 @@
 // The cluster's event history, with the cause of each event.
 import { get, href } from './api.js';
 import { h, update } from './dom.js';
-import { clock, day, fromField, shorten, toField } from './format.js';
+import { clock, day, fromField, shorten, toField, zone } from './format.js';
 import { check, field, input, select, valuesOf } from './forms.js';
 import { badge, button, card, empty, heading, live, muted } from './widgets.js';
 
@@ -30,8 +30,8 @@ export function whyPage(view) {
       field('Group', input('group', { value: query.group })),
       field('Client, user or address', input('client', { value: query.client })),
       field('Kind', kinds),
-      field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) })),
-      field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
+      field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) }), `In ${zone()}.`),
+      field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) }), 'Exclusive.'),
       check('Internal groups and topics', { name: 'internal', checked: !!query.internal }),
       h('button', { hidden: true }, 'Filter')),
     live(view, () => get('events', { ...query, internal: String(withInternal()) }, view.signal), data => {

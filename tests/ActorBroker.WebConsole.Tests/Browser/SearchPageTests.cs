@@ -1,3 +1,6 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 using static Microsoft.Playwright.Assertions;
 
@@ -7,6 +10,8 @@ namespace ActorBroker.WebConsole.Tests.Browser;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SearchPageTests(ConsoleFixture fixture)
 {
+    private const int CopiedCount = 12_000;
+
     [SkippableFact]
     public async Task Escaped_JSON_is_found_in_any_letter_case()
     {
@@ -56,6 +61,85 @@ public sealed class SearchPageTests(ConsoleFixture fixture)
     }
 
     [SkippableFact]
+    public async Task Binary_value_that_ends_in_two_timestamps_is_downloaded_as_its_bytes()
+    {
+        const string Value = "01ff" + "0000019b76daa800" + "0000019b76db9260";
+        await using var tab = await OpenAsync("binary");
+        await (await fixture.UnsecuredAsync()).SendAsync(new ProducerRecord<byte[], byte[]>("binary", null, Convert.FromHexString(Value)));
+        await tab.SeeRowsAsync("Records", $"0x{Value}");
+
+        await tab.PressAsync("Download");
+        await Expect(tab.Field("At most")).ToBeVisibleAsync();
+        var line = JsonNode.Parse(await tab.DownloadAsync("Download"))!;
+
+        Assert.Equal(("bytes", Value), ($"{line["valueFormat"]}", $"{line["value"]}"));
+    }
+
+    [SkippableFact]
+    public async Task Download_and_Copy_use_a_filter_that_is_only_typed_and_show_it()
+    {
+        var cluster = await fixture.UnsecuredAsync();
+        await cluster.CreateAsync("typed-copy");
+        await using var tab = await OpenAsync("typed", "tea", "figs", "plums");
+
+        await tab.FillAsync("Text in key or value", "figs");
+        await tab.PressAsync("Download");
+        await Expect(tab.Page.Locator("dialog dl")).ToContainTextAsync("Textfigs");
+        await tab.InspectAsync("download");
+        Assert.Equal("figs", $"{JsonNode.Parse(Encoding.UTF8.GetString(await tab.DownloadAsync("Download")))!["value"]}");
+        await tab.SeeRowsAsync("Records", "figs");
+
+        await tab.FillAsync("Text in key or value", "plums");
+        await ReviewCopyAsync(tab, "typed-copy", "1 record");
+        await Expect(tab.Page.Locator("dialog dl")).ToContainTextAsync("Textplums");
+        await tab.InspectAsync("copy");
+        Assert.Empty(await cluster.ValuesAsync("typed-copy"));
+        await cluster.SendAsync(Record("typed", null, "plums that were not counted"));
+        await tab.PressAsync("Copy 1 record");
+
+        await tab.SeeAsync("1 record copied to typed-copy.");
+        Assert.Equal(["plums"], await cluster.ValuesAsync("typed-copy"));
+    }
+
+    [SkippableFact]
+    public async Task Copy_runs_once_and_continues_without_duplicates_after_it_was_stopped()
+    {
+        var cluster = await fixture.UnsecuredAsync();
+        string[] values = [.. Enumerable.Range(0, CopiedCount).Select(i => $"{i}")];
+        await cluster.CreateAsync("stopped-copy");
+        await using var tab = await OpenAsync("stopped", values);
+        await using var other = new Tab(await tab.Page.Context.NewPageAsync());
+        await other.Page.GotoAsync("topics/stopped");
+        var isStopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await tab.Page.RouteAsync("**/copy/*", async route =>
+        {
+            await isStopped.Task;
+            await route.ContinueAsync();
+        });
+
+        await ReviewCopyAsync(other, "stopped-copy", "12,000 records");
+        await ReviewCopyAsync(tab, "stopped-copy", "12,000 records");
+        await tab.PressAsync("Copy 12,000 records");
+        await tab.SeeAsync("0 of 12,000 copied");
+        await tab.InspectAsync("copy-progress");
+        await other.Page.WaitForFunctionAsync("Object.keys(localStorage).some(key => key.startsWith('copy'))");
+        await other.PressAsync("Copy 12,000 records");
+        await other.SeeAsync("This copy is running in another tab");
+        await tab.PressAsync("Stop");
+        isStopped.SetResult();
+        await tab.SeeAsync("Stopped: 5,000 of 12,000 records copied to stopped-copy.");
+        Assert.Equal(values[..5000], await cluster.ValuesAsync("stopped-copy"));
+
+        await tab.Page.ReloadAsync();
+        await ReviewCopyAsync(tab, "stopped-copy", "7,000 records");
+        await tab.SeeAsync("An earlier copy stopped after 5,000 records");
+        await tab.InspectAsync("copy-continued");
+        await tab.PressAsync("Copy 7,000 records");
+        await tab.SeeAsync("7,000 records copied to stopped-copy.");
+        Assert.Equal(values, await cluster.ValuesAsync("stopped-copy"));
+    }
+
+    [SkippableFact]
     public async Task Back_closes_an_open_record_and_then_leaves_the_topic()
     {
         await using var tab = await OpenAsync("visited", "tea");
@@ -77,6 +161,14 @@ public sealed class SearchPageTests(ConsoleFixture fixture)
         await tab.PressAsync("Close");
         await tab.Page.EvaluateAsync("history.back()");
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Topics");
+    }
+
+    private static async Task ReviewCopyAsync(Tab tab, string target, string records)
+    {
+        await tab.PressAsync("Copy to topic");
+        await tab.FillAsync("To topic", target);
+        await tab.PressAsync("Count the records");
+        await Expect(tab.Button($"Copy {records}")).ToBeVisibleAsync();
     }
 
     private async Task<Tab> OpenAsync(string topic, params string[] values)

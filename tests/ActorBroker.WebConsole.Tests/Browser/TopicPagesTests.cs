@@ -48,7 +48,8 @@ public sealed class TopicPagesTests(ConsoleFixture fixture)
 
         await tab.PressAsync("Copy to topic");
         await tab.FillAsync("To topic", "archive");
-        await tab.PressAsync("Copy");
+        await tab.PressAsync("Count the records");
+        await tab.PressAsync("Copy 1 record");
         await tab.SeeAsync("1 record copied to archive.");
         Assert.Contains("milk", Assert.Single(await cluster.ValuesAsync("archive")), StringComparison.Ordinal);
 
