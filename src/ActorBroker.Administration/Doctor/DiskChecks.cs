@@ -51,15 +51,26 @@ internal static class DiskChecks
         var restoredAs = metrics.Notices.Where(notice => notice.Kind == TrashNames.RestoreUnfinished)
             .ToLookup(notice => notice.Text, notice => notice.Subject);
         var entry = trash.Where(each => each.Kind is TrashNames.Deleted or TrashNames.Retention or TrashNames.Tail)
-            .Where(each => BytesOf(each) >= disk.Bytes / 100)
+            .Where(each => IsWorthPurging(BytesOf(each), disk))
             .OrderBy(each => restoredAs.Contains(each.EntryId)).ThenByDescending(BytesOf).FirstOrDefault();
-        if (entry is null) return null;
+        if (entry is null) return PurgeDeletedTopics(disk, trash);
         var what = $"the {entry.Kind} entry of {entry.Topic}, which takes {MessageFormat.Size(BytesOf(entry))} there";
         return restoredAs[entry.EntryId].FirstOrDefault() is { } copy
             ? ($"make room; or give up the unfinished restore of {what}. The node may then destroy that entry to free space",
                 ["topics", "delete", copy])
             : ($"make room; or purge {what}, and can then no longer be restored", ["trash", "purge", entry.EntryId]);
     }
+
+    /// <summary>Many small or empty topics, as a test suite leaves them, can fill a disk although no single one matters.</summary>
+    private static (string Remedy, string[] Command)? PurgeDeletedTopics(DiskMetrics disk, IEnumerable<TrashEntryData> trash)
+    {
+        var bytes = trash.Where(each => each.Kind == TrashNames.Deleted).Sum(BytesOf);
+        return !IsWorthPurging(bytes, disk) ? null : (
+            $"make room; or purge all deleted topics, which take {MessageFormat.Size(bytes)} there, and can then no longer be restored",
+            ["trash", "purge", "--kind", TrashNames.Deleted]);
+    }
+
+    private static bool IsWorthPurging(long bytes, DiskMetrics disk) => bytes >= disk.Bytes / 100;
 
     private static (string Remedy, string[] Command)? ReleaseHold(Finding? sink) =>
         sink is null ? null : ($"make room; or end the hold of sink {sink.Subject}: {sink.Remedy}", [.. sink.Command]);

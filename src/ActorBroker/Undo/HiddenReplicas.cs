@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Storage;
@@ -6,8 +7,9 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Undo;
 
-/// <summary>Describes this node's replicas of hidden topics from their routes, so it neither reads the disk nor activates them.</summary>
-internal sealed class HiddenReplicas(PartitionDirectory directory, DamageRegistry damage)
+/// <summary>Describes this node's replicas of hidden topics from their routes, so it neither opens their logs nor activates them.
+/// </summary>
+internal sealed class HiddenReplicas(PartitionDirectory directory, NodeStorage storage)
 {
     public List<TrashSizeData> SizesOf(TopicImage topic) =>
     [
@@ -17,7 +19,7 @@ internal sealed class HiddenReplicas(PartitionDirectory directory, DamageRegistr
            select new TrashSizeData
            {
                PartitionIndex = partition.Number,
-               Bytes = metrics.Bytes,
+               Bytes = metrics.End > 0 || HasFolder(topic, partition) ? ReplicaSpace.Of(metrics.Bytes) : 0,
                Offsets = Math.Max(0, metrics.HighWatermark - metrics.Start),
            },
     ];
@@ -44,8 +46,21 @@ internal sealed class HiddenReplicas(PartitionDirectory directory, DamageRegistr
         return copy;
     }
 
-    private string? FindDamage(TopicImage topic, PartitionImage partition) =>
-        damage.Open.FirstOrDefault(each => each.IsUnrepairable && (each.TopicId, each.Partition.Partition) == (topic.Id, partition.Number))
+    /// <summary>A replica that was never activated has none.</summary>
+    private bool HasFolder(TopicImage topic, PartitionImage partition)
+    {
+        try
+        {
+            return storage.Files.FolderExists(storage.FolderOf(new(topic.StoredName, partition.Number)));
+        }
+        catch (LogIOException)
+        {
+            return false;    // nothing is purged for space that may not exist
+        }
+    }
+
+    private string? FindDamage(TopicImage topic, PartitionImage partition) => storage.Damage.Open
+        .FirstOrDefault(each => each.IsUnrepairable && (each.TopicId, each.Partition.Partition) == (topic.Id, partition.Number))
             is { Range: var range } ? $"it is damaged from offset {range.From} on, and no replica can repair that" : null;
 
     private PartitionRoute? RouteOf(TopicImage topic, PartitionImage partition) =>

@@ -32,7 +32,7 @@ internal sealed class PurgeRequesterActor : ReceiveActor
 
     public PurgeRequesterActor(NodeId self, NodeStorage storage, IClusterMetadata metadata, PartitionDirectory directory)
     {
-        (_self, _storage, _metadata, _replicas) = (self, storage, metadata, new HiddenReplicas(directory, storage.Damage));
+        (_self, _storage, _metadata, _replicas) = (self, storage, metadata, new HiddenReplicas(directory, storage));
         Receive<SpaceWanted>(OnSpaceWanted);
         Receive<IReply>(_ => _askedAt = null);
     }

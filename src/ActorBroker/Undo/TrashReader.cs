@@ -20,7 +20,7 @@ internal sealed class TrashReader(
     private readonly Dictionary<(string Entry, int Partition), TrashedObjects> _objects = [];
     private readonly SegmentFileReader _segments = new(storage.Files, storage.Disposal.Trash);
     private readonly TrashSizes _sizes = new(self, storage);
-    private readonly HiddenReplicas _hidden = new(directory, storage.Damage);
+    private readonly HiddenReplicas _hidden = new(directory, storage);
 
     private RecordDisposal Disposal => storage.Disposal;
 

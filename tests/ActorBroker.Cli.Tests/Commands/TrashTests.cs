@@ -114,6 +114,7 @@ public sealed class TrashTests : IAsyncLifetime
         var entry = (await _cluster.RunAsync("trash list --json")).Json.Single();
 
         var bytes = _cluster.SegmentsIn(folder).Sum(file => new FileInfo(file).Length);
+        bytes += folder == FolderOfDeleted ? ReplicaSpace.OverheadBytes : 0;
         Assert.Equal((3, bytes), (entry.GetProperty("records").GetInt64(), entry.GetProperty("bytes").GetInt64()));
     }
 

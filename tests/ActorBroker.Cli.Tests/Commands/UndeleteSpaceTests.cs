@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Tests.Remedies;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Tests.Support;
 
@@ -47,6 +48,29 @@ public sealed class UndeleteSpaceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Deleted_topics_without_records_are_purged_for_space()
+    {
+        await DeleteEmptyTopicsAsync(count: 1);
+
+        _disk.LeaveFree(mebibytes: 1);
+
+        await Eventually.TrueAsync(async () => await Cluster.EntriesAsync() is [] && Cluster.FilesIn("partitions/empty0-0") is []);
+    }
+
+    [Fact]
+    public async Task Doctor_names_a_trash_of_empty_topics_and_its_command_purges_them()
+    {
+        await DeleteEmptyTopicsAsync(count: 3);
+        _disk.LeaveFree(mebibytes: 8);
+
+        var finding = await new DoctorUser("--bootstrap", Cluster.Node.Bootstrap).ExpectAsync("disk-nearly-full", "1", "trash purge");
+        await finding.RunAsync();
+
+        Assert.Contains("its trash takes 1.5", finding.Finding, StringComparison.Ordinal);
+        Assert.Empty(await Cluster.EntriesAsync());
+    }
+
+    [Fact]
     public async Task A_filling_disk_purges_only_the_oldest_hidden_topic()
     {
         foreach (var topic in (string[])["oldest", "orders", "live"]) await _disk.CreateAsync(topic, mebibytes: 20);
@@ -60,5 +84,16 @@ public sealed class UndeleteSpaceTests : IAsyncLifetime
         await Cluster.SucceedAsync("trash restore orders");
         Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await Cluster.Node.ReadAsync("orders")).Count);
         Assert.Equal(20 * SmallDisk.RecordsPerMiB, (await Cluster.Node.ReadAsync("live")).Count);
+    }
+
+    private async Task DeleteEmptyTopicsAsync(int count)
+    {
+        foreach (var topic in Enumerable.Range(0, count).Select(number => $"empty{number}"))
+        {
+            await Cluster.SucceedAsync($"topics create {topic} --partitions 32");
+            await Eventually.TrueAsync(
+                () => Enumerable.Range(0, 32).All(number => Cluster.FilesIn($"partitions/{topic}-{number}") is not []));
+            await Cluster.SucceedAsync($"topics delete {topic}");
+        }
     }
 }
