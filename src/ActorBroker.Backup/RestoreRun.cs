@@ -125,7 +125,12 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         if (topics.Count == 0) return 0;
         try
         {
-            foreach (var topic in topics.Where(topic => topic.Existing is null)) await PrepareAsync(topic, cancellationToken);
+            foreach (var topic in topics)
+            {
+                await (topic.Existing is null ? PrepareAsync(topic, cancellationToken) : PrepareExistingAsync(topic, cancellationToken));
+            }
+
+            await RestoreRoom.RequireForNewTopicsAsync(admin, topics, cancellationToken);
             await ReportPlanAsync(topics, cancellationToken);
             await CreateAsync(topics, cancellationToken);
             await WriteAsync(topics, cancellationToken);
@@ -373,6 +378,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     {
         var (state, entry) = (topic.State, topic.Entry);
         var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
+        topic.LeavesDisk = RestoreRoom.LeavesDisk(effective.Values);
         state.Added = await new RestoredRetention(folder, entry, io.Clock)
             .ChooseAsync(effective, name => options.Settings.Any(setting => setting.Key == name), cancellationToken);
         state.KeepsOffsets = !options.Renumbers && effective.ContainsKey(LinkNames.Source);
@@ -388,6 +394,9 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
 
         if (hasVersions) Report($"warning: the keys of {state.Name} whose records were all deleted restart at version 0");
     }
+
+    private async Task PrepareExistingAsync(RestoreTopic topic, CancellationToken ct) =>
+        topic.LeavesDisk = RestoreRoom.LeavesDisk(await admin.DescribeConfigsAsync(topic.State.Name, ct: ct));
 
     private static NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) =>
         new(topic.State.Name, topic.Entry.Partitions.Count, topic.Replicas, settings);
@@ -434,6 +443,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         await BoundedParallel.ForEachAsync(
             topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end),
             cancellationToken);
+        await RestoreRoom.RequireForRecordsAsync(admin, topics, cancellationToken);
         var present = parts.Sum(part => part.Resumed);
         if (present > 0) Report($"resuming after {MessageFormat.Count(present, "record")} that an earlier run restored");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - present);

@@ -11,6 +11,9 @@ internal sealed record RestoreTopic(
     /// <summary>Indexed by partition; set once the topic exists.</summary>
     public IReadOnlyList<PartitionRestore> Parts { get; set; } = [];
 
+    /// <summary>See <see cref="RestoreRoom.LeavesDisk"/>.</summary>
+    public bool LeavesDisk { get; set; }
+
     /// <summary>The settings with which the topic is created.</summary>
     public Dictionary<string, string> FirstSettings => State switch
     {

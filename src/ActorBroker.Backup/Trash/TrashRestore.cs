@@ -124,13 +124,10 @@ internal sealed class TrashRestore(BrokerAdmin admin, TrashItem item, string tar
             await admin.CreateTopicAsync(placeable, ct: ct);
         }
 
+        // Racks and the other topics can give a node more than the even share that was checked above.
         var topic = await TargetTopics.AwaitAsync(admin, target, sources.Length, ct);
-        if (isResumed)
-        {
-            var missing = await MissingBytesAsync(sources, sizes, ct);
-            RequireRoom(usage.FindShortage(
-                node => topic.Partitions.Where(each => each.Replicas.Contains(node)).Sum(each => missing.ElementAtOrDefault(each.Number))));
-        }
+        var missing = isResumed ? await MissingBytesAsync(sources, sizes, ct) : sizes;
+        RequireRoom(usage.FindShortage(node => TrashUsage.BytesOn(node, topic, missing)));
 
         OffsetsTotal = sources.Sum(source => source.End - source.Start);
         _copies = [.. sources.Select((source, number) => new PartitionCopy(admin, item, new(target, number), source, GiveUp))];

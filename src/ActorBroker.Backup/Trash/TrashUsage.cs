@@ -42,7 +42,7 @@ internal sealed class TrashUsage((NodeId Node, TrashData Data)[] nodes)
     public long[] CopyBytesOf(string entryId, int partitions)
     {
         var replicas = _sizes[entryId].ToLookup(size => size.PartitionIndex, size => size.Bytes + size.LiveBytes);
-        return [.. Enumerable.Range(0, partitions).Select(number => replicas[number].DefaultIfEmpty().Max())];
+        return [.. Enumerable.Range(0, partitions).Select(number => replicas[number].Append(ReplicaSpace.OverheadBytes).Max())];
     }
 
     /// <summary>The controller has not placed the topic yet, so each node must have room for its share of the largest partitions.</summary>
@@ -55,6 +55,11 @@ internal sealed class TrashUsage((NodeId Node, TrashData Data)[] nodes)
         var bytes = partitionBytes.OrderDescending().Take(share).Sum();
         return FindShortage(node => candidates.Contains(node) ? bytes : 0);
     }
+
+    /// <summary>For a topic that the controller has placed.</summary>
+    /// <param name="partitionBytes">What each replica of a partition has yet to take.</param>
+    public static long BytesOn(NodeId node, TopicDescription topic, long[] partitionBytes) =>
+        topic.Partitions.Where(each => each.Replicas.Contains(node)).Sum(each => partitionBytes.ElementAtOrDefault(each.Number));
 
     /// <returns>Null if the copy fits.</returns>
     public string? FindShortage(Func<NodeId, long> bytesOn)
