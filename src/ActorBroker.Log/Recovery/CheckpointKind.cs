@@ -48,4 +48,7 @@ internal enum CheckpointKind : byte
 
     /// <summary>Two values: see <see cref="SharedTailFile"/>.</summary>
     SharedTail = 15,
+
+    /// <summary>One value: when a node last probed its disk.</summary>
+    DiskProbe = 16,
 }

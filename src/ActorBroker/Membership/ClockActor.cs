@@ -11,7 +11,8 @@ namespace ActorBroker.Membership;
 internal sealed record CompareClocks;
 
 /// <summary>Keeps the node's <see cref="ClusterClock"/> current: it asks the other nodes for their time, and reports skew.</summary>
-/// <remarks>Only the responses of one round are compared, so clocks that were wrong at different times never form a majority.</remarks>
+/// <remarks>Only the responses of one round are compared, so clocks that were wrong at different times never form a majority.
+/// The same messages carry each node's <see cref="DiskStamp"/> there and back, which shows whether its disk has gone back in time.</remarks>
 internal sealed class ClockActor : ReceiveActor, IWithTimers
 {
     /// <summary>The time between two rounds of requests. A response counts only until the next round begins, so this also bounds the error
@@ -33,6 +34,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
     private readonly EventRecorder? _events;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<int, ClockSample> _samples = [];
+    private readonly Dictionary<int, DiskStamp> _marks = [];
     private IActorRef? _file;
     private ClockState? _saved;
     private bool _isSaving;
@@ -84,7 +86,8 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
             _roundMs = time.MonotonicMs;
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))
             {
-                _transport.Tell(new SendToNode(node, new ClockRequest(time.MonotonicMs)));
+                var request = new ClockRequest(time.MonotonicMs) { KnownMark = _marks.GetValueOrDefault(node.Value) };
+                _transport.Tell(new SendToNode(node, request));
             }
         }
 
@@ -93,10 +96,14 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
 
     private void OnRequest(ClockRequest request)
     {
+        if (request.KnownMark is { } mark) _storage.Restore.OnKnownMark(mark);
         var time = _clock?.Machine ?? MachineTime.Of(_storage.Clock);
         var state = _clock?.State.Advance(time) is { Mode: not ClockMode.Unconfirmed } confirmed ? confirmed : null;
         Sender.Tell(new ClockResponse(
-            _self.Value, request.SentMs, time.WallMs, time.MonotonicMs + state?.Estimate, time.MonotonicMs + state?.Supported));
+            _self.Value, request.SentMs, time.WallMs, time.MonotonicMs + state?.Estimate, time.MonotonicMs + state?.Supported)
+        {
+            Mark = _storage.Marks.Last,
+        });
     }
 
     private void OnResponse(ClockResponse response)
@@ -108,6 +115,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
             return;
         }
 
+        if (response.Mark is { } mark) _marks[response.Node] = mark;
         var roundTripMs = time.MonotonicMs - response.SentMs;
         _samples[response.Node] = new ClockSample(
             OffsetOf(response.MachineMs)!.Value, OffsetOf(response.EstimateMs), OffsetOf(response.SupportedMs), roundTripMs);

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Membership;
 
@@ -8,13 +9,25 @@ internal interface IClockRpc : ICoordinatorRpc;
 
 /// <summary>Request for a node's time. Answered by <see cref="ClockResponse"/>.</summary>
 /// <param name="SentMs">The sender's monotonic time, which identifies the round.</param>
-internal sealed record ClockRequest([property: JsonPropertyName("SentMs")] long SentMs) : IClockRpc;
+internal sealed record ClockRequest([property: JsonPropertyName("SentMs")] long SentMs) : IClockRpc
+{
+    /// <summary>The last <see cref="ClockResponse.Mark"/> that the sender has received from this node.</summary>
+    [JsonPropertyName("KnownMark")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DiskStamp? KnownMark { get; init; }
+}
 
-/// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="Storage.ClockSample"/> in milliseconds since
+/// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="ClockSample"/> in milliseconds since
 /// 1970.</summary>
 internal sealed record ClockResponse(
     [property: JsonPropertyName("Node")] int Node,
     [property: JsonPropertyName("SentMs")] long SentMs,
     [property: JsonPropertyName("MachineMs")] long MachineMs,
     [property: JsonPropertyName("EstimateMs")] long? EstimateMs,
-    [property: JsonPropertyName("SupportedMs")] long? SupportedMs) : IClockRpc;
+    [property: JsonPropertyName("SupportedMs")] long? SupportedMs) : IClockRpc
+{
+    /// <summary>See <see cref="DiskStamps.Last"/>.</summary>
+    [JsonPropertyName("Mark")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DiskStamp? Mark { get; init; }
+}

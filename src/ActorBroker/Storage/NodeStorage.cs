@@ -33,6 +33,8 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
 
     internal RestoreDetector Restore => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
 
+    internal DiskStamps Marks => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
+
     /// <summary>A restored volume snapshot often looks like a reboot, and a journal that was cut off like an interrupted write. See
     /// <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>
     internal bool MayBeRestored => (HasRebooted || HadTornJournal) && HasJustStarted;
@@ -51,6 +53,9 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
 
     /// <summary>Whether the directory's format keeps out the release that would ignore the shared log.</summary>
     internal bool MayShareLog => PeerVersionMin >= ClusterFeature.SharedLog.Version;
+
+    /// <summary>Whether the directory's format keeps out the release that cannot read a replica's summary with delayed records.</summary>
+    internal bool MaySummarizeDelayedRecords => PeerVersionMin >= BrokerRelease.Current.Version;
 
     /// <summary>What <see cref="Prepare"/> has recovered from the shared log; null if it was empty.</summary>
     internal SharedLogReplay? Replay { get; private set; }
@@ -102,14 +107,15 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Frees space for the start on a full disk, replays the shared log, and reads the stored alarms. Call it before using any
-    /// folder.</summary>
+    /// <summary>Frees space for the start on a full disk, replays the shared log, and reads the stored alarms and the disk's mark. Call it
+    /// before using any folder.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Prepare()
     {
         DiskReserve.ReleaseForStartup(this);
         Replay = MayShareLog || Files.FileExists(SharedLog.FilePath) ? SharedLog.Recover(PartitionsFolder) : null;
         Disposal.SetAside.Load();
+        Marks.Load();
     }
 
     /// <summary>Why an erasure is not complete yet; null once the wipe with this mark has ended.</summary>

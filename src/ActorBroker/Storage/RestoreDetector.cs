@@ -5,7 +5,7 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Storage;
 
-/// <summary>Learns from the leaders of the node's replicas that its data directory is an older copy. Those replicas catch up, but a
+/// <summary>Learns from the other nodes that this node's data directory is an older copy. Replicas with peers catch up, but a
 /// partition's only replica cannot, so it gets an alarm.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class RestoreDetector(NodeStorage storage)
@@ -13,13 +13,13 @@ internal sealed class RestoreDetector(NodeStorage storage)
     /// <summary>Each alarm takes several fsyncs, and the caller has other work.</summary>
     private const int AlarmsPerCallMax = 200;
 
-    /// <summary>A leader that can tell does so at its first contact with the replica.</summary>
+    /// <summary>A node that can tell does so at its first contact with this one.</summary>
     private static readonly TimeSpan EvidenceWithin = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentQueue<(TopicPartition Name, Offset End)> _singleReplicas = [];
     private volatile bool _isRestored;
 
-    /// <summary>A replica that took itself for complete has lacked records that it had acknowledged.</summary>
+    /// <summary>The directory has lacked records that it had acknowledged, or a <see cref="DiskStamp"/> that it had flushed.</summary>
     public bool IsRestored => _isRestored;
 
     private bool AwaitsEvidence => storage.Start is { } start && storage.Clock.GetElapsedTime(start.At) < EvidenceWithin;
@@ -31,6 +31,12 @@ internal sealed class RestoreDetector(NodeStorage storage)
         {
             _isRestored = true;
         }
+    }
+
+    /// <summary>Unlike a leader's message, this evidence needs no replicated record and survives any election.</summary>
+    public void OnKnownMark(DiskStamp mark)
+    {
+        if (storage.Marks.WasLost(mark)) _isRestored = true;
     }
 
     /// <summary>Notes where a partition that is older than this process continues.</summary>

@@ -8,19 +8,14 @@ namespace ActorBroker.Membership.SlowDisks;
 /// <summary>Command to <see cref="DiskProbeActor"/>, which sends it back when the disk has responded.</summary>
 internal sealed record DiskProbe : IDeadLetterSuppression;
 
-/// <summary>Opens, writes and flushes a file of one byte, which is never read. It has its own thread, so it waits only for the
-/// disk.</summary>
+/// <summary>Writes and flushes the node's next <see cref="DiskStamp"/>. It has its own thread, so it waits only for the disk.</summary>
 internal sealed class DiskProbeActor : ReceiveActor
 {
-    public const string FileName = "disk.probe";
-
     public DiskProbeActor(NodeStorage storage) => Receive<DiskProbe>(probe =>
     {
         try
         {
-            using var file = storage.Files.Open(Path.Combine(storage.DataFolder, FileName));
-            file.Write("\n"u8, position: 0);
-            file.Flush();
+            storage.Marks.Write();
         }
         catch (LogIOException)
         {
