@@ -78,8 +78,10 @@ internal sealed class HostedPartition(
         ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsSoleSurvivor: false }
         : IsServing && !Assigned.HasPeers);
 
-    /// <summary>Only an actor can change the group's membership, compact the log, check its keys, or raise its epoch.</summary>
+    /// <summary>Only an actor can change the group's membership, compact the log, check its keys, deliver its delayed records, or
+    /// raise its epoch.</summary>
     public bool NeedsActor => Assigned.Move is not null || Settings.Keys.IsChecking || Assigned.IsBelowEpochMinOf(Settings)
+        || Closed?.AwaitsDelivery(Settings) == true
         || (Replica is not null && ReplicaSummary.Decode(Replica.Summary) is var summary
             && (!summary.IsStable(Assigned) || summary.MissedCompaction(Settings)));
 

@@ -247,7 +247,7 @@ internal sealed class PartitionRegistry(
             node.Broker.Tell(new LeaderElected(partition.Name, topicId, node.Id, log.Epoch));
         }
 
-        if (log is null || assigned.Move is not null || log.MayAwaitCompaction(settings))
+        if (log is null || assigned.Move is not null || log.MayAwaitCompaction(settings) || log.AwaitsDelivery(settings))
         {
             activator.Activate(partition);
         }
@@ -270,7 +270,7 @@ internal sealed class PartitionRegistry(
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
         if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsStable(assigned) || assigned.HasLostLog
-            || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings)
+            || settings.Keys.IsChecking || assigned.IsBelowEpochMinOf(settings) || summary.Log.AwaitsDelivery(settings)
             || summary.MissedCompaction(settings) || summary.Log.AwaitsRestore(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {
             if (!isNew)
@@ -340,7 +340,7 @@ internal sealed class PartitionRegistry(
         else if (partition.Actor is null)
         {
             if (startsCompaction || changesTiering || changesIndex || wanted.IsBelowEpochMinOf(settings)
-                || (isReassigned && partition.NeedsActor))
+                || partition.Closed?.AwaitsDelivery(settings) == true || (isReassigned && partition.NeedsActor))
             {
                 activator.Activate(partition);
             }

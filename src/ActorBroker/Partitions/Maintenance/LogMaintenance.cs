@@ -27,6 +27,10 @@ internal sealed class LogMaintenance(
     public bool IsCompactionPending => IsErasurePending
         || (actor.Topic.IsCompacted && (IsCompacting || (!actor.Topic.IsHidden && HasCompactionLeft)));
 
+    /// <summary>The log has to stay open to deliver its delayed records. Those of a hidden topic wait for its undelete.</summary>
+    public bool IsDeliveryPending => log.DelayedRecords is not null
+        && !(actor.Topic.IsHidden && (!actor.HasPeers || actor.PartitionContext.Storage.MaySummarizeDelayedRecords));
+
     /// <summary>A link or a restore can bring an erasure into a cluster that may still be rolled back.</summary>
     public bool IsErasurePending => log.Erasures.IsPending;
 

@@ -21,7 +21,7 @@ internal sealed record PassivatedLog(
     LeaderEpoch Epoch, Offset Start, LeaderEpoch StartEpoch, Offset End, long OldestMs, long OldestBytes, long Bytes, bool IsNew)
 {
     /// <summary>The log has delayed records. Nothing would activate a passivated partition when they are due, so such a log is closed only
-    /// at shutdown, and opened at startup.</summary>
+    /// at shutdown or while its topic is hidden, and opened at startup and by the undelete.</summary>
     public bool HasWaiting { get; init; }
 
     /// <summary>The replica has peers, so it needs them to confirm that it still leads.</summary>
@@ -59,6 +59,8 @@ internal sealed record PassivatedLog(
         OldestBytes > 0 && Epoch != LeaderEpoch.None && TieringSettings.LocalRetention(topic) is var (age, bytes)
         && (nowMs - OldestMs > age?.TotalMilliseconds || Bytes - OldestBytes >= bytes);
 
+    public bool AwaitsDelivery(TopicSettings topic) => HasWaiting && !topic.IsHidden;
+
     public bool MayAwaitCompaction(TopicSettings topic) =>
         topic is { IsCompacted: true, IsHidden: false } && Bytes > 0 && Uncompacted is null;
 
@@ -84,7 +86,7 @@ internal sealed record PassivatedLog(
     /// <summary>Whether a fetch has nothing to read from this leader. False for a single replica that has been used, because it may have an
     /// open transaction, which the summary does not show.</summary>
     public bool IsCaughtUp(Fetch fetch) =>
-        (HasPeers || IsNew) && Epoch != LeaderEpoch.None && fetch.From == End && fetch.ReadReplica == NodeId.None
+        (HasPeers || IsNew) && !HasWaiting && Epoch != LeaderEpoch.None && fetch.From == End && fetch.ReadReplica == NodeId.None
         && (fetch.CurrentEpoch == LeaderEpoch.None || fetch.CurrentEpoch == Epoch);
 
     /// <summary>The reply to a request that the summary can serve; null for any other message.</summary>

@@ -13,8 +13,9 @@ namespace ActorBroker.Partitions.Passivation;
 /// All that a passivated replica needs to vote and to answer heartbeats. It is the replica's state in the journal from after its log is
 /// closed until before that log changes again, so it is also valid after a crash.
 /// <code>
-/// summary     facts, if any | tail, if known | incarnation | hard state | Raft log | log | cleaned to | tombstones max
-///             | the remote root, if there is one
+/// summary     delayed, if any | facts, if any | tail, if known | incarnation | hard state | Raft log | log | cleaned to
+///             | tombstones max | the remote root, if there is one
+/// delayed     -3, which is no incarnation: the log has delayed records (format 9)
 /// facts       -2, which is no incarnation | length | the bytes as they are (format 7)
 /// tail        -1, which is no incarnation | uncompacted bytes | since ms
 /// hard state  epoch | count (0 or 1), vote | commit | count, memberships | power cuts | loss epoch | controls
@@ -35,7 +36,7 @@ internal sealed record ReplicaSummary(
     /// <summary>The topic was not compacted when the replica was passivated.</summary>
     public const long NotCompacted = -1;
 
-    private const long UncompactedTailPrefix = -1, FactsPrefix = -2;
+    private const long UncompactedTailPrefix = -1, FactsPrefix = -2, DelayedPrefix = -3;
 
     /// <summary><see cref="PartitionLog.Facts"/>, which include the producers of deleted segments. Summaries stay in memory, so only a
     /// tiered log has them: it still has those records, and would store their retries twice.</summary>
@@ -67,6 +68,7 @@ internal sealed record ReplicaSummary(
     {
         Check.That(Hard is { PendingReset: null, Power.MayLackTail: false });
         var bytes = new List<byte>(capacity: 64);
+        Write(Log.HasWaiting ? [DelayedPrefix] : []);
         Write(LogFacts is null ? [] : [FactsPrefix, LogFacts.Length]);
         bytes.AddRange(LogFacts ?? []);
         Write(Log.Uncompacted is { } tail ? [UncompactedTailPrefix, tail.Bytes, tail.SinceMs] : []);
@@ -123,6 +125,7 @@ internal sealed record ReplicaSummary(
     public static ReplicaSummary Decode(byte[] bytes)
     {
         var at = 0;
+        var hasDelayed = TrySkip(DelayedPrefix);
         var facts = TrySkip(FactsPrefix) ? Bytes(Int()) : null;
         UncompactedTail? tail = TrySkip(UncompactedTailPrefix) ? new(Long(), Long()) : null;
         var (incarnation, epoch, vote, commit) = (Int(), Int(), Replicas(), Long());
@@ -149,7 +152,7 @@ internal sealed record ReplicaSummary(
 
         var log = new PassivatedLog(new(epoch), new(Long()), new(Int()), new Offset(Long()), Long(), Long(), Long(), IsNew: false);
         var (cleanedTo, tombstonesMax) = (Long(), Long());
-        log = log with { Uncompacted = tail, Remote = at == bytes.Length ? null : RemoteRoot.Decode(bytes[at..]) };
+        log = log with { HasWaiting = hasDelayed, Uncompacted = tail, Remote = at == bytes.Length ? null : RemoteRoot.Decode(bytes[at..]) };
         return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, cleanedTo, tombstonesMax)
         {
             LogFacts = facts,

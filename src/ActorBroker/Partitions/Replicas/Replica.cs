@@ -611,7 +611,7 @@ internal sealed class Replica : IReplicatedLogHost
     /// compaction, because it needs an actor for them if it becomes the leader.</summary>
     private bool TryPassivate()
     {
-        if (!Raft.IsQuiesced || !State.IsIdle || Raft.IsFlushing || Maintenance.IsCompactionPending || Log.DelayedRecords is not null
+        if (!Raft.IsQuiesced || !State.IsIdle || Raft.IsFlushing || Maintenance.IsCompactionPending || Maintenance.IsDeliveryPending
             || Log.FirstOpenTransaction != Offset.None || Assignment.Replicas.Length < 2 || Tier.IsReading || AwaitsRestore
             || IsRepairing || !Deferred.IsIdle || Keys?.PrepareToPassivate() == false)
         {

@@ -61,8 +61,8 @@ internal sealed class LeaderState : IActiveState
     /// <summary>No request, flush, transaction or delayed record is pending.</summary>
     public bool IsIdle =>
         !_isStopped && !Raft.IsFlushing && _stagedBatches.Count + PendingAckCount == 0 && !_unknownProducers.AwaitsRetry && Reads.IsIdle
-        && Log.FirstOpenTransaction == Offset.None && Log.DelayedRecords is null && !Deletions.IsPending && _tiering?.IsIdle != false
-        && !Tier.IsReading && Replica.Deferred.IsIdle;
+        && Log.FirstOpenTransaction == Offset.None && !Replica.Maintenance.IsDeliveryPending && !Deletions.IsPending
+        && _tiering?.IsIdle != false && !Tier.IsReading && Replica.Deferred.IsIdle;
 
     /// <summary>Whether <see cref="AfterMessage"/> has work that only a leader does.</summary>
     public bool HasChores => _tiering is not null || Epoch.Value < Topic.LeaderEpochMin;
