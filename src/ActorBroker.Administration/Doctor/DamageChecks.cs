@@ -1,5 +1,4 @@
 using ActorBroker.Administration.Doctor.Catalog;
-using ActorBroker.Client;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Administration.Doctor;
@@ -7,8 +6,10 @@ namespace ActorBroker.Administration.Doctor;
 /// <summary>The checks of damaged data on one node. Pure.</summary>
 internal static class DamageChecks
 {
-    public static IEnumerable<Finding> Of(NodeId node, NodeMetrics metrics)
+    public static IEnumerable<Finding> Of(ClusterSample sample, NodeId node)
     {
+        var metrics = sample.Metrics[node];
+
         // The node counts a lost tail as a damaged range too, but that is reported with the alarms.
         var lostTails = metrics.Alarms.Where(alarm => alarm.Kind == AlarmKinds.LostTail)
             .Select(alarm => (alarm.Topic, alarm.PartitionIndex)).ToHashSet();
@@ -24,7 +25,7 @@ internal static class DamageChecks
                 yield return new(
                     StorageDefinitions.Damage, topic.Name,
                     $"{topic.Name}-{replica.Partition} is damaged on node {node}, {replica.Damage}{more}",
-                    "start any replica that is down, and retry the repair once it is in sync; if no good copy exists, add --accept-loss",
+                    $"{RepairAdvice(sample, topic.Name, replica.Partition)}; if no good copy exists, add --accept-loss",
                     "topics", "repair", topic.Name, "--partition", $"{replica.Partition}")
                 {
                     Ranges = [new(topic.Name, replica.Partition, from, end < 0 ? null : end)],
@@ -38,5 +39,16 @@ internal static class DamageChecks
                 $"{node}", $"node {node} has repaired {MessageFormat.Count(metrics.DamageRepaired, "damaged range")} since it started",
                 "cluster", "scrub", "--wait");
         }
+    }
+
+    /// <summary>Asks to start a node only if it is down, and has a replica that may hold a copy.</summary>
+    private static string RepairAdvice(ClusterSample sample, string topic, int partition)
+    {
+        NodeId[] down =
+        [
+            .. sample.State.Topics.Where(each => each.Name == topic).SelectMany(each => each.Partitions)
+                .Where(each => each.Number == partition).SelectMany(each => each.Replicas).Where(node => !sample.Metrics.ContainsKey(node)),
+        ];
+        return down is [] ? "retry the repair" : $"start {MessageFormat.Nodes(down)}, and retry the repair once the partition is in sync";
     }
 }

@@ -93,7 +93,7 @@ internal static class NodeChecks
             yield return NodeDefinitions.WrongClock.FindingOf(id, clock);
         }
 
-        foreach (var finding in OfLostObjects(metrics).Concat(DamageChecks.Of(node.Id, metrics))
+        foreach (var finding in OfLostObjects(metrics).Concat(DamageChecks.Of(sample, node.Id))
             .Concat(LinkChecks.Of(node.Id, metrics.BrokenLinks)))
         {
             yield return finding;

@@ -12,8 +12,12 @@ internal sealed record DamagedRange(Offset From, Offset End, string File, int Po
     /// <summary>The batches are as they were written, but their records cannot be decoded. Every replica normally has the same.</summary>
     public bool IsUndecodable { get; internal init; }
 
+    /// <summary>The batches never reached the segment, so no copy of that file has them.</summary>
+    public bool WasInSharedLog { get; internal init; }
+
     public bool Overlaps(Offset from, Offset end) => From < end && from < End;
 
-    public override string ToString() =>
-        From == End ? $"{File} (byte {Position}: {Reason})" : $"offsets {From}..{End + -1} ({File}, byte {Position}: {Reason})";
+    public override string ToString() => From == End ? $"{File} (byte {Position}: {Reason})"
+        : WasInSharedLog ? $"offsets {From}..{End + -1} ({Reason})"
+        : $"offsets {From}..{End + -1} ({File}, byte {Position}: {Reason})";
 }

@@ -27,6 +27,9 @@ internal sealed class LogOpener
 
     /// <summary>The log had every offset before this one, and the crash cannot have taken any of them.</summary>
     private readonly Offset _provenEnd;
+
+    /// <summary>See <see cref="TailScan.LostSharedLog"/>.</summary>
+    private readonly string? _lostSharedLog;
     private Offset? _lostEnd;
     private FolderInventory _inventory;
     private TailScan? _scan;
@@ -47,7 +50,8 @@ internal sealed class LogOpener
         if (options?.SharedLog is { } shared)
         {
             var hasKeptWrites = options.HasKeptPower && !FailedFlush.IsMarked(files, folder);
-            SharedLogReplay.BeforeOpening(shared, folder, hasKeptWrites, mayBeClean: !options.DistrustsCleanClose);
+            var mayLackEntries = SharedLogReplay.BeforeOpening(shared, folder, hasKeptWrites, mayBeClean: !options.DistrustsCleanClose);
+            _lostSharedLog = mayLackEntries ? shared.FilePath : null;
         }
 
         new CleaningFiles(files, folder).Recover();
@@ -315,6 +319,7 @@ internal sealed class LogOpener
         _scan = new TailScan(_files, _inventory, recoveryPoint, _epochs, options)
         {
             Written = options is { HasKeptPower: true, KeepsLostOffsets: true } ? _note?.Written : null,
+            LostSharedLog = _lostSharedLog,
             EpochsKnownTo = EndOfCheckpointedEpochs(recoveryPoint, start),
         };
         _scan.Run(first);

@@ -13,6 +13,9 @@ internal sealed class TailScan(
     /// <summary>The end of the last complete write, if nothing before it can have been lost in the crash.</summary>
     public EpochEnd? Written { get; init; }
 
+    /// <summary>The path of the shared log, if the end of this log was in it and may not have been replayed.</summary>
+    public string? LostSharedLog { get; init; }
+
     /// <summary>The epochs before this offset are taken from their checkpoint, because a batch's CRC does not cover its epoch.</summary>
     public required Offset EpochsKnownTo { get; init; }
 
@@ -73,8 +76,11 @@ internal sealed class TailScan(
         if (End < KnownEnd)
         {
             var (last, how) = (inventory.Segments[^1], KnownEnd == recoveryPoint ? "flushed" : "written");
-            var problem = $"the log ends at offset {End}, but was {how} up to {KnownEnd}";
-            Skip(new DamagedRange(End, KnownEnd, last.Path, last.SizeInBytes, 0, problem), LeaderEpoch.None);
+            var wasShared = LostSharedLog is not null && End >= recoveryPoint;
+            var problem = wasShared
+                ? $"they were in {LostSharedLog}, which was missing, damaged or outdated when the node started"
+                : $"the log ends at offset {End}, but was {how} up to {KnownEnd}";
+            Skip(new DamagedRange(End, KnownEnd, last.Path, last.SizeInBytes, 0, problem) { WasInSharedLog = wasShared }, LeaderEpoch.None);
             MayLackTail = true;
         }
     }

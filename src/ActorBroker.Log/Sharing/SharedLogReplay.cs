@@ -18,14 +18,15 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
     /// that could not tell whether the log is whole.</summary>
     /// <param name="hasKeptWrites">The segments have everything that was written to them, so they do not depend on the copy.</param>
     /// <param name="mayBeClean">A clean-close marker can be trusted.</param>
-    public static void BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites, bool mayBeClean)
+    /// <returns>Whether the shared log may have lost entries of this log.</returns>
+    public static bool BeforeOpening(SharedLog shared, string folder, bool hasKeptWrites, bool mayBeClean)
     {
         if (SharedTailFile.Read(shared.Files, folder) is { IsUnconfirmed: false })
         {
             new SharedLogReplay(shared.Files, SharedLogScan.Read(shared.Files, shared.FilePath)).Run(folder);
         }
 
-        if (SharedTailFile.Read(shared.Files, folder) is null) return;
+        if (SharedTailFile.Read(shared.Files, folder) is null) return false;
         var isWhole = hasKeptWrites || (mayBeClean && EndsAtCleanClose(shared.Files, folder));
         if (!isWhole && !LostTail.HasCutDamage(shared.Files, folder))
         {
@@ -33,6 +34,7 @@ internal sealed class SharedLogReplay(ILogFiles files, SharedLogScan scan)
         }
 
         SharedTailFile.Delete(shared.Files, folder);
+        return true;
     }
 
     /// <summary>Makes a closed log independent of the shared log. If it may lack records, its file stays and says so.</summary>

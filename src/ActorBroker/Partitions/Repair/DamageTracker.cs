@@ -100,9 +100,10 @@ internal sealed class DamageTracker(PartitionContext context, ILoggingAdapter lo
         if (isUnrepairable && !entry.WasUnrepairable)
         {
             logger.Error(
-                "{0}: {1} cannot be repaired: {2}. Reads of these offsets fail. Restore the file and restart the node, or give up their "
-                + "records with `actorbroker topics repair {3} --partition {4} --accept-loss`",
-                context.Name, entry.Range, problem, context.TopicForCommands, context.Name.Partition);
+                "{0}: {1} cannot be repaired: {2}. Reads of these offsets fail. {3} up their records with "
+                + "`actorbroker topics repair {4} --partition {5} --accept-loss`",
+                context.Name, entry.Range, problem, entry.Range.WasInSharedLog ? "Give" : "Restore the file and restart the node, or give",
+                context.TopicForCommands, context.Name.Partition);
             Registry.Report(outcome);
         }
         else if (!isUnrepairable && entry.Failures == DamageEntry.UnloggedFailuresMax)
