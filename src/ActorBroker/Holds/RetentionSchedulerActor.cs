@@ -82,7 +82,9 @@ internal sealed class RetentionSchedulerActor : ReceiveActor, IWithTimers
 
     private void OnSearch()
     {
-        if (!_connectorTopics.SetEquals(ConnectorTopics.IdsIn(_node.Metadata.Current))) Read();
+        // An operator may have shortened a retention to free a full disk, whose producers must not wait for the next tick.
+        if (_node.Storage.Space is { Shortage: not null } or { HasPeersLowOnSpace: true }) Check();
+        else if (!_connectorTopics.SetEquals(ConnectorTopics.IdsIn(_node.Metadata.Current))) Read();
     }
 
     private void Read()

@@ -60,6 +60,10 @@ internal sealed record TopicSettings(
     /// <summary><see cref="RetentionBytes"/>, or null if retention does not apply.</summary>
     public long? BytesMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 && !Link.IsLinked ? RetentionBytes : null;
 
+    /// <summary>Retention deletes whole segments, so a partition exceeds <see cref="BytesMax"/> by up to one. This keeps that to a quarter,
+    /// without making tiny segments.</summary>
+    private int RollBytesForRetention => (int)Math.Clamp((BytesMax ?? long.MaxValue) / 4, 8 * ByteSizes.MiB, int.MaxValue);
+
     public bool IsCompacted => (CleanupPolicy & CleanupPolicy.Compact) != 0;
 
     /// <summary>How long a tombstone stays readable after the records before it were compacted (delete.retention.ms).</summary>
@@ -224,7 +228,7 @@ internal sealed record TopicSettings(
             : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
         {
             IndexBytesMax = IndexBytesMax,
-            RollBytes = Tiering.IsEnabled ? Math.Min(RollBytes, TieringSettings.RollBytesMax) : RollBytes,
+            RollBytes = Math.Min(RollBytesForRetention, Tiering.IsEnabled ? Math.Min(RollBytes, TieringSettings.RollBytesMax) : RollBytes),
             SmallLogBytes = 64 * ByteSizes.KiB,
         };
 

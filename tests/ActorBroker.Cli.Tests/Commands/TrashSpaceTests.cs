@@ -110,6 +110,16 @@ public sealed class TrashSpaceTests : IAsyncLifetime
         if (!isDeleted) Assert.InRange((await _cluster.Node.ReadAsync("orders")).Count, (Records / 2) - 1, Records * 2 / 3);
     }
 
+    [Fact]
+    public async Task A_retention_limit_far_below_the_default_segment_size_is_applied()
+    {
+        await _disk.CreateAsync("orders", mebibytes: 20, $"retention.bytes={ByteSizes.MiB}");
+
+        await Eventually.TrueAsync(() => _cluster.SegmentsIn("partitions/orders-0").Sum(SizeOf) <= 9 * ByteSizes.MiB);
+
+        static long SizeOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+    }
+
     private async Task AbandonRestoreAsync()
     {
         await _disk.CreateAsync("orders", mebibytes: 20);

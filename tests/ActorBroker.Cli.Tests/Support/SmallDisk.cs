@@ -9,8 +9,8 @@ internal sealed class SmallDisk
 
     private readonly FailingFiles _files = new(isDurable: false) { DiskBytes = 100 * ByteSizes.MiB };
 
-    public SmallDisk() =>
-        Cluster = new() { Options = new() { Files = _files, Set = ["broker.storage.free-check-interval=50ms"] } };
+    public SmallDisk(params string[] settings) =>
+        Cluster = new() { Options = new() { Files = _files, Set = ["broker.storage.free-check-interval=50ms", .. settings] } };
 
     public TrashCluster Cluster { get; }
 
@@ -32,9 +32,9 @@ internal sealed class SmallDisk
         return Eventually.TrueAsync(() => _files.Measures >= end);
     }
 
-    public async Task CreateAsync(string topic, int mebibytes)
+    public async Task CreateAsync(string topic, int mebibytes, string setting = "segment.bytes=1048576")
     {
-        await Cluster.SucceedAsync($"topics create {topic} --partitions 1 --config segment.bytes=1048576");
+        await Cluster.SucceedAsync($"topics create {topic} --partitions 1 --config {setting}");
         var line = new string('x', ByteSizes.MiB / RecordsPerMiB);
         await Cluster.ProduceAsync($"{topic} --compression none", Enumerable.Repeat(line, mebibytes * RecordsPerMiB));
     }
