@@ -329,7 +329,7 @@ internal sealed class ScrubberActor : ReceiveActor, IWithTimers
 
     /// <summary>A background pass uses the current setting, and not the one from before a restart.</summary>
     private void ChargeThrottle(long bytes) =>
-        _throttle.Charge(bytes, Pass.IsBackground ? _node.Settings.BytesPerSecond : Pass.BytesPerSecond, Now);
+        _throttle.Charge(bytes, Pass.IsBackground ? _node.Settings.RateFor(Pass.BytesTotal) : Pass.BytesPerSecond, Now);
 
     private void Finish(ScrubPass pass)
     {
