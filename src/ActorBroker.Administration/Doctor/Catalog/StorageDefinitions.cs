@@ -28,6 +28,11 @@ internal static class StorageDefinitions
         """)
     { Alerts = ["BrokerDiskNearlyFull"] };
 
+    public static readonly CheckDefinition NoRoom = new(
+        DiskNames.NoRoom, Warning, "replication.md#full-disks",
+        "A drain, a replacement, a reassignment or a higher replication factor waits, because its replicas fit on no node's disk.",
+        "Free or enlarge the disk of the node that is named, or add a node. The copying then starts by itself.");
+
     public static readonly CheckDefinition SlowDisk = new(
         "slow-disk", Warning, "replication.md#slow-disks",
         "A node's disk is far slower than the others, so other nodes lead its partitions. No record is lost.",
@@ -79,14 +84,14 @@ internal static class StorageDefinitions
     public static readonly CheckDefinition ScrubOverdue = new(
         "scrub-overdue", Warning, "repair.md#scrubbing",
         "A node's scrub takes longer than its interval, so damage stays unnoticed for longer.",
-        "Raise `broker.storage.scrub-rate` or `broker.storage.scrub-interval`.")
+        "Set `broker.storage.scrub-rate` to `auto`. If the disk is too slow for that, raise `broker.storage.scrub-interval`.")
     { Alerts = ["BrokerScrubOverdue"], IsReportedByDoctor = false };
 
     public static readonly CheckDefinition PossibleLoss = new(
         AlarmKinds.PossibleLoss, Warning, "repair.md#a-lost-tail",
         """
-        A partition has continued after a power failure or a restore, although its last acknowledged records may be gone. New records
-        take their offsets, so a group that had read them would skip the new ones.
+        A partition has continued after a power failure, a restore or an unclean election, although its last acknowledged records may be
+        gone. New records take their offsets, so a group that had read them would skip the new ones.
         """,
         """
         First stop each group that `actorbroker doctor` names, and run `actorbroker groups reset-offsets GROUP --before-loss --execute`.
@@ -170,7 +175,7 @@ internal static class StorageDefinitions
 
     public static readonly CheckDefinition[] All =
     [
-        DiskFull, DiskNearlyFull, SlowDisk, HungDisk, StorageError, Damage, DamageRepaired, ScrubOverdue, PossibleLoss, SetAside, Rollback,
-        UnknownObjects, RestoreUnfinished, ObjectStoreFailing, UploadLag, ObjectLost,
+        DiskFull, DiskNearlyFull, NoRoom, SlowDisk, HungDisk, StorageError, Damage, DamageRepaired, ScrubOverdue, PossibleLoss, SetAside,
+        Rollback, UnknownObjects, RestoreUnfinished, ObjectStoreFailing, UploadLag, ObjectLost,
     ];
 }
