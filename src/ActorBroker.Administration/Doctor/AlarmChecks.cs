@@ -31,7 +31,8 @@ internal static class AlarmChecks
 
         var more = groups.Length > GroupsNamedMax ? $" and {groups.Length - GroupsNamedMax} more" : "";
         return $"these groups have committed past the loss, and may skip new records: {string.Join(", ", groups.Take(GroupsNamedMax))}"
-            + $"{more}. Stop each that you have not rewound, and run `groups reset-offsets GROUP --before-loss --execute`. Also, ";
+            + $"{more}. Stop each that you have not rewound, and run "
+            + "`actorbroker groups reset-offsets GROUP --before-loss --execute`. Also, ";
     }
 
     private static (string Remedy, string[] Command) RemedyOf(Alarm alarm, string rewind)
@@ -44,14 +45,15 @@ internal static class AlarmChecks
                 ["trash", "purge", "--kind", alarm.Kind]);
         }
 
-        var again = $"produce the records again, from the offsets that `alarms list {alarm.Id}` shows";
+        var again = $"produce the records again, from the offsets that `actorbroker alarms list {alarm.Id}` shows";
         var first = alarm.Kind switch
         {
             AlarmKinds.PossibleLoss =>
-                $"{rewind}if `trash list` has a tail entry of the partition, restore it before it expires; otherwise {again}",
+                $"{rewind}if `actorbroker trash list` has a tail entry of the partition, restore it before it expires; otherwise {again}",
             AlarmKinds.LostTail => rewind + again,
-            AlarmKinds.SetAside => "`trash list` has the data, which `trash restore ID --as NEW` reads and only `trash purge` destroys",
-            AlarmKinds.UnknownObjects => "the objects stay in the store until `trash purge` destroys them",
+            AlarmKinds.SetAside => "`actorbroker trash list` has the data, which stays until you purge it. To read it, run "
+                + "`actorbroker trash restore ID --as NEW`",
+            AlarmKinds.UnknownObjects => "the objects stay in the store until you purge their entry from the trash",
             _ => "do that",
         };
         return ($"{first}. Then end the alarm, which destroys nothing", ["alarms", "accept", alarm.Id]);

@@ -36,13 +36,11 @@ internal sealed record Finding(CheckDefinition Definition, string Subject, strin
     /// <summary>The offsets whose records are lost, damaged or in doubt, as far as they are known.</summary>
     public IReadOnlyList<OffsetRange> Ranges { get; init; } = [];
 
-    /// <summary>The command, to be pasted into a shell. Names come from clients, so they are quoted against injection.</summary>
+    /// <summary>The command, to be pasted into a shell.</summary>
     /// <param name="options">The options that select the same cluster.</param>
-    public string CommandLine(IEnumerable<string> options) =>
-        string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
+    public string CommandLine(IEnumerable<string> options) => PrintedCommands.Join(["actorbroker", .. Command, .. options]);
 
-    private static string Quoted(string word) =>
-        word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))
-        ? word
-        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    /// <summary>Adds the options that select the cluster to the commands that its sentences quote.</summary>
+    public Finding WithOptions(IReadOnlyList<string> options) =>
+        this with { Text = PrintedCommands.Complete(Text, options), Remedy = PrintedCommands.Complete(Remedy, options) };
 }

@@ -139,13 +139,15 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
     {
         if (await admin.HasDatabaseChangesAsync(topic, ct))
         {
-            return "these are changes of a database, so do not replay them. Fix the cause, read their table again with `connect snapshot`, "
-                + $"and run `topics delete {topic}`";
+            return "these are changes of a database, so do not replay them. Fix the cause, read their table again with "
+                + $"`actorbroker connect snapshot NAME TABLE`, and run `actorbroker topics delete {topic}`";
         }
 
         return await admin.ReadDeadLettersAsync(topic, ct: ct).FirstOrDefaultAsync(ct) is { IsInputOfSource: true }
-            ? $"these are a source's input, so give it the corrected input instead of replaying them, and run `topics delete {topic}`"
-            : $"fix the cause, and run `dead-letters replay {topic} --all`. Unless they are a group's, name their source topic with --to";
+            ? "these are a source's input, so give it the corrected input instead of replaying them, and run "
+                + $"`actorbroker topics delete {topic}`"
+            : $"fix the cause, and run `actorbroker dead-letters replay {topic} --all`. Unless they are a group's, name their source "
+                + "topic with --to";
     }
 
     /// <summary>A reset keeps each offset within its log, so a shift by 0 changes only those that are outside.</summary>
@@ -154,7 +156,8 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample sample, Cance
 
     private static Finding OfMissedRecords(string group, string topic, long count, bool isStopped)
     {
-        var prevention = $"if a shortened retention removed them, `trash restore {topic} --as NEW` has them. Keep records longer, or read "
+        var prevention = $"if a shortened retention removed them, `actorbroker trash restore {topic} --as NEW` has them. "
+            + "Keep records longer, or read "
             + "sooner";
         var text = $"{topic} has deleted up to {MessageFormat.Count(count, "record")} that group {group} had not read";
         return isStopped

@@ -45,8 +45,9 @@ internal static class TopicChecks
                 yield return new(
                     TopicDefinitions.MisplacedKeys, topic.Name,
                     $"reads by key and conditional appends are refused, because {status[KeyNames.MisplacedPrefix.Length..]}",
-                    $"turn the index off with this command. Then run `topics alter {topic.Name} --config {KeyNames.Index}=true --config "
-                        + $"{KeyNames.Interrupted}=false`, which finds the right partitioner; if none fits, copy the topic",
+                    $"turn the index off with this command. Then run `actorbroker topics alter {topic.Name} "
+                        + $"--config {KeyNames.Index}=true --config {KeyNames.Interrupted}=false`, which finds the right partitioner; "
+                        + "if none fits, copy the topic",
                     "topics", "alter", topic.Name, "--config", $"{KeyNames.Index}=false");
             }
 
@@ -55,7 +56,8 @@ internal static class TopicChecks
             {
                 yield return new(
                     ConsumerDefinitions.NoDeadLetterTopic, topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
-                    $"if it was deleted by mistake, `trash restore {deadLetters}` brings its records back; otherwise create it",
+                    $"if it was deleted by mistake, `actorbroker trash restore {deadLetters}` brings its records back; "
+                        + "otherwise create it",
                     "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
         }
@@ -93,8 +95,9 @@ internal static class TopicChecks
                 TopicDefinitions.Offline, topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
                 down.Length > 0
                     ? $"start {MessageFormat.Nodes(down)}; the replicas are shown by"
-                    : "their nodes are online. If a replica is damaged, run `topics repair`, which combines what all replicas have. The "
-                        + "last resort is `topics elect --accept-loss`, which keeps only one replica; first inspect them",
+                    : "their nodes are online. If a replica is damaged, run `actorbroker topics repair TOPIC`, which combines what all "
+                        + "replicas have. The last resort is `actorbroker topics elect TOPIC --accept-loss`, which keeps only one replica; "
+                        + "first inspect them",
                 down.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
     }

@@ -33,7 +33,8 @@ internal static class DoctorCommand
 
             var sample = await ClusterSample.ReadAsync(context.Admin, context.Cancellation);
             var found = await Diagnosis.FindAsync(context.Admin, context.ClientAsync, sample, context.Cancellation);
-            Finding[] findings = [.. found.OrderBy(finding => finding.Severity)];
+            var options = ClusterOptions.Of(context.Parsed);
+            Finding[] findings = [.. found.Select(finding => finding.WithOptions(options)).OrderBy(finding => finding.Severity)];
             if (context.IsJson) WriteJson(context, findings);
             else WriteText(context, sample, findings, context.Get(all) ? int.MaxValue : FindingsPerKindMax);
             var worst = context.Get(strict) ? Severity.Warning : Severity.Problem;
@@ -42,14 +43,6 @@ internal static class DoctorCommand
             context.ExitCode = isComplete && isHealthy ? CommandLine.Ok : CommandLine.Failed;
         });
     }
-
-    /// <summary>The options of this call that select the cluster.</summary>
-    private static IEnumerable<string> OptionsOf(CommandContext context) =>
-        new Option[] { SharedOptions.Bootstrap, SharedOptions.ClientConfig }
-        .SelectMany(
-            option => context.Parsed.GetResult(option) is { Implicit: false, Tokens: [.., var value] }
-                ? [option.Name, value.Value]
-                : Array.Empty<string>());
 
     private static void Explain(CommandContext context, string name)
     {
@@ -86,7 +79,7 @@ internal static class DoctorCommand
                 ["finding"] = finding.Text,
                 ["meaning"] = finding.Definition.Meaning,
                 ["remedy"] = finding.Remedy,
-                ["command"] = finding.CommandLine(OptionsOf(context)),
+                ["command"] = finding.CommandLine(ClusterOptions.Of(context.Parsed)),
             });
         }
     }
@@ -108,8 +101,8 @@ internal static class DoctorCommand
                     $"{palette.Paint(NameOf(finding.Severity).PadRight(Indent.Length), tone)}"
                         + $"{palette.Paint(TextTable.Printable(finding.Text), TextStyle.Head)}");
                 output.WriteLine($"{Indent}{TextTable.Printable(finding.Remedy)}:");
-                output.WriteLine(
-                    $"{Indent}{palette.Paint(TextTable.Printable(finding.CommandLine(OptionsOf(context))), TextStyle.Command)}");
+                var command = finding.CommandLine(ClusterOptions.Of(context.Parsed));
+                output.WriteLine($"{Indent}{palette.Paint(TextTable.Printable(command), TextStyle.Command)}");
                 output.WriteLine();
             }
 

@@ -86,7 +86,7 @@ public sealed class AlarmRemedyTests : IAsyncLifetime, IDisposable
         var remedy = (await _cluster.RunAsync("doctor --json")).Json.Single(each => each.GetProperty("check").ValueEquals("possible-loss"))
             .GetProperty("remedy").GetString()!;
         Assert.Contains("may skip new records: billing.", remedy, StringComparison.Ordinal);
-        await _cluster.SucceedAsync(remedy.Split('`')[1].Replace("GROUP", "billing", StringComparison.Ordinal));
+        await _cluster.SucceedAsync(TrashCluster.CommandsIn(remedy)[0].Replace("GROUP", "billing", StringComparison.Ordinal));
         await _cluster.FollowRemedyAsync("possible-loss", "alarms accept");
 
         Assert.Equal(["d", "e"], (await _cluster.SucceedAsync("consume orders --group billing")).Lines);

@@ -57,12 +57,8 @@ internal sealed partial record PrintedFinding(string Check, string? Subject, str
 
     public Task<CliRun> TryAsync() => CliRun.OfAsync([.. WordsOf(Command).Skip(1)]);
 
-    /// <summary>Runs the first command that the remedy's sentence quotes, with the options that select the cluster.</summary>
-    public async Task RunQuotedAsync()
-    {
-        var options = WordsOf(Command).SkipWhile(word => word != "--bootstrap");
-        (await CliRun.OfAsync([.. WordsOf(Remedy.Split('`')[1]), .. options])).Ok();
-    }
+    /// <summary>Runs the first command that the remedy's sentence quotes, as it is printed.</summary>
+    public Task RunQuotedAsync() => (this with { Command = Remedy.Split('`')[1] }).RunAsync();
 
     private static IEnumerable<string> WordsOf(string line)
     {

@@ -24,7 +24,8 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         using var stdin = new MemoryStream(input);
         using var error = new StringWriter { NewLine = "\n" };
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        var exitCode = await CommandLine.RunAsync(args, new CliIo(stdin, output, error, IsInteractive: false, clock), limit.Token);
+        var exitCode = await CommandLine.RunAsync(
+            WithOneBootstrap(args), new CliIo(stdin, output, error, IsInteractive: false, clock), limit.Token);
         return new CliRun(exitCode, output.ToArray(), error.ToString());
     }
 
@@ -46,5 +47,12 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         Assert.StartsWith("error: ", Error, StringComparison.Ordinal);
         Assert.Single(Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         return this;
+    }
+
+    /// <summary>A test's helpers add the cluster's address to each command, also to a printed one that has it already.</summary>
+    private static string[] WithOneBootstrap(string[] args)
+    {
+        int[] at = [.. Enumerable.Range(1, Math.Max(0, args.Length - 1)).Where(i => args[i - 1] is "--bootstrap" or "-b")];
+        return at is [var first, var second] && args[first] == args[second] ? [.. args[..(second - 1)], .. args[(second + 1)..]] : args;
     }
 }

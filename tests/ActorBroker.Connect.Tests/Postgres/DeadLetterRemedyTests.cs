@@ -20,7 +20,7 @@ public sealed class DeadLetterRemedyTests(PostgresServer server) : IClassFixture
         var finding = await doctor.ExpectAsync("dead-letters", Letters, "dead-letters list");
         await database.RunAsync("UPDATE t SET day = '2020-01-01'");
 
-        Assert.Contains($"`topics delete {Letters}`", finding.Remedy, StringComparison.Ordinal);
+        Assert.Contains($"`actorbroker topics delete {Letters} --bootstrap ", finding.Remedy, StringComparison.Ordinal);
         var replay = await ToolAsync("dead-letters", "replay", Letters, "--all", "--to", "shop.public.t");
         Assert.Contains("would undo later changes", replay.Error, StringComparison.Ordinal);
         await source.FollowAsync("became a dead letter");

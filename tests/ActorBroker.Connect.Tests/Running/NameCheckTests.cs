@@ -141,7 +141,7 @@ public sealed class NameCheckTests(SharedHarness shared) : IClassFixture<SharedH
 
         Assert.Contains(reason, headers, StringComparison.Ordinal);
         Assert.Contains($"bad.{name}, byte ", headers, StringComparison.Ordinal);
-        var remedy = $"the corrected input instead of replaying them, and run `topics delete {name}-dead-letters`";
+        var remedy = $"the corrected input instead of replaying them, and run `actorbroker topics delete {name}-dead-letters --bootstrap ";
         Assert.Contains(remedy, (await ToolAsync("doctor")).Output, StringComparison.Ordinal);
         await File.AppendAllTextAsync(Path.Combine(Harness.Folder, $"bad.{name}"), name == "csv" ? "2,b@c\n" : $"{Ada}\n");
         await Harness.ReadAsync(name, 2);
