@@ -55,10 +55,16 @@ public sealed class TopicRemedyTests : RemedyFixture
     {
         await StartAsync(nodes: 3, "--replication-factor 1");
         await PlaceOrdersAsync(3);
+        await Cluster.CommitAsync("billing", 1);
         await Cluster.ReplaceDiskAsync(3);
 
         await User.FollowAsync("records-lost", "orders", "topics elect orders --accept-loss");
         await Cluster.WriteAsync("d");
+        await Eventually.TrueAsync(
+            async () => (await Cluster.RunAsync("doctor")).Output.Contains("skip new records: billing.", StringComparison.Ordinal));
+        await Cluster.SucceedAsync("groups reset-offsets billing --before-loss --execute");
+        await User.FollowAsync("possible-loss", "orders", "alarms accept");
+        Assert.Equal(["d"], (await Cluster.SucceedAsync("consume orders --group billing")).Lines);
         await User.FollowAsync("few-replicas", "orders", "topics alter orders");
 
         await ExpectRecoveredAsync("0=d ");

@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Recovery;
 using ActorBroker.Partitions.Repair;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Steps;
@@ -119,7 +120,7 @@ internal sealed class ReplicaCheck(ScriptContext run)
     /// <summary>Whether the faults call for an alarm, although the clients have noticed nothing.</summary>
     private bool IsDue(Node node, SetAside alarm)
     {
-        return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm)
+        return (Says(LossLedger.Reason) && WasGivenUp(alarm)) || IsOfLostMarker(alarm) || Says(UncleanElectionAlarm.Cause)
             || (Says("the leader lacks them") && run.Budget.HasJournalOlderThanLogs(node))
             || (Says(RecordDisposal.UntrackedTail) && run.Budget.ChangedNotes.Contains(node))
             || (alarm.Kind == SetAsideKind.Unflushed && run.Budget.TopicsWithoutSpare.Contains(alarm.Topic) && MayLackRecords);

@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Simulation.Checks;
 using ActorBroker.Simulation.Scripts;
 using ActorBroker.Simulation.Workload;
+using ActorBroker.Storage;
 using ActorBroker.Storage.Disposal;
 using ActorBroker.Testing;
 
@@ -92,7 +93,7 @@ internal sealed class FileSteps(ScriptContext run, FaultSteps faults)
     private void AddEdit(Verbs verbs, string verb, Action<Node, string> edit) => verbs.AddForNodes($"{verb} NODES PATH", (node, step) =>
     {
         if (run.SkipIf(verb == "age" && !_snapshots.ContainsKey(node), step, $"node {node.Id} has no snapshot")) return;
-        if (verb == "age" && step[1] == ".") NoteSingleReplicas(run, node);
+        if (verb == "age" && step[1] is ("." or DiskStamps.FileName)) NoteSingleReplicas(run, node);
         faults.Kill(node);
         run.SkipIf(Select(node, step[1]).Count == 0, step, $"node {node.Id} has no such file");
         faults.Heal(node);

@@ -208,6 +208,8 @@ internal sealed class RecoveringState(
             PartitionContext.Storage.Restore.OnSingleReplicaStarted(PartitionContext.Name, log.Offsets.End);
         }
 
+        UncleanElectionAlarm.RaiseIfDue(actor, assignment, log.Offsets.End);
+
         // A resumed term is stored too, because that replaces the log's summary before the log can change.
         var term = MayResumeTerm(assignment, log) ? actor.Stored.DurableTerm : NextTerm(assignment, log.LastEpoch);
         actor.Stored.PersistThen(PartitionContext.StateOfTerm(term), () =>
