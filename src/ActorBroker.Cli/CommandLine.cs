@@ -45,6 +45,8 @@ internal static class CommandLine
     /// <returns>0 for success, 1 for failure, 2 for invalid usage.</returns>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, CliIo io, CancellationToken cancellationToken = default)
     {
+        using var error = new AdviceWriter(io.Error);
+        io = io with { Error = error };
         var root = Root(io);
         try
         {
@@ -58,6 +60,7 @@ internal static class CommandLine
             var mistyped = parsed.Action is HelpAction ? null : MistypedOption(parsed, args);
             var isWrong = mistyped is not null || (parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction);
             if (isWrong) throw new UsageException(DescribeUsageError(parsed, mistyped));
+            error.Options = ClusterOptions.Of(parsed);
             using var text = new StreamWriter(io.Output, leaveOpen: true);
             var invocation = new InvocationConfiguration
             {

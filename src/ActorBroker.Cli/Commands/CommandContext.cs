@@ -18,7 +18,7 @@ internal sealed class CommandContext : IDisposable
         Parsed = parsed;
         Io = io;
         Cancellation = cancellation;
-        Output = new ByteOutput(io.Output) { Palette = io.OutputPalette };
+        Output = new ByteOutput(io.Output) { Palette = io.OutputPalette, ClusterOptions = ClusterOptions.Of(parsed) };
         var (security, brokers) = ClientConfigFile.Read(isOffline ? "" : parsed.GetValue(SharedOptions.ClientConfig), io.Error);
         var isExplicit = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
         Admin = new BrokerAdmin(
@@ -64,7 +64,7 @@ internal sealed class CommandContext : IDisposable
     public void Report(string sentence, JsonObject json)
     {
         if (IsJson) Json.Write(json);
-        else Output.WriteLine(sentence);
+        else Output.WriteAdvice(sentence);
     }
 
     /// <summary>Prints items as a table, or as one object per line with <c>--json</c>.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using ActorBroker.Administration;
 
 namespace ActorBroker.Cli.Output;
 
@@ -11,6 +12,9 @@ internal sealed class ByteOutput(Stream stream) : IBufferWriter<byte>
 
     /// <summary>For human-readable text; never for records or JSON.</summary>
     public Palette Palette { get; init; }
+
+    /// <summary>For <see cref="WriteAdvice"/>.</summary>
+    public IReadOnlyList<string> ClusterOptions { get; init; } = [];
 
     /// <summary>Whether the caller should flush before it prints more.</summary>
     public bool ShouldFlush => _buffer.WrittenCount >= ByteSizes.MiB;
@@ -34,6 +38,9 @@ internal sealed class ByteOutput(Stream stream) : IBufferWriter<byte>
         Write(text);
         Write("\n"u8);
     }
+
+    /// <summary>Writes a line of prose, and gives each command that it quotes the options that select the cluster.</summary>
+    public void WriteAdvice(string text) => WriteLine(PrintedCommands.Complete(text, ClusterOptions));
 
     public void Write(long number)
     {

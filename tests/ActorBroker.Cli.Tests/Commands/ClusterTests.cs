@@ -83,8 +83,8 @@ public sealed class ClusterTests
             " 0 moving\n1 partition cannot reach the replication factor with the available nodes: start another node\n3 partitions with "
                 + "one replica: offline while its node is down\n", text, StringComparison.Ordinal);
         Assert.Contains(
-            "\nstart node 3; if one does not come back, `actorbroker cluster decommission 3` reassigns its replicas, "
-            + "and discards data only with --accept-loss\n", text, StringComparison.Ordinal);
+            $"\nstart node 3; if one does not come back, `actorbroker cluster decommission 3 --bootstrap {cluster.Bootstrap}` reassigns "
+            + "its replicas, and discards data only with --accept-loss\n", text, StringComparison.Ordinal);
         Assert.Equal(
             (1, 3, 0),
             (json.GetProperty("lackingNodes").GetArrayLength(), json.GetProperty("singleReplicas").GetInt32(),

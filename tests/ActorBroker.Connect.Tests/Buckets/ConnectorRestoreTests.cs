@@ -50,7 +50,8 @@ public sealed class ConnectorRestoreTests : IAsyncLifetime, IDisposable
         var node = await _harness.StartAsync();
         var report = (await _harness.RunAsync(node, "cluster restore URL --force")).Error;
 
-        Assert.Contains("sql connector copy is paused. After `actorbroker connect resume copy`, it repeats", report);
+        Assert.Contains(
+            $"sql connector copy is paused. After `actorbroker connect resume copy --bootstrap {node.Bootstrap}`, it repeats", report);
         Assert.Matches("postgres connector shop is paused.*with a truncate event", report);
         Assert.DoesNotContain("may be missing", report);
         await using var restored = new ConnectHarness(node.Bootstrap);

@@ -121,7 +121,7 @@ public sealed class TableQueryTests(SecuredNode node)
         var throughNode = (await node.QueryAsync($"{topic}-reader", sql, catalog)).FailedWith(1);
 
         var accept = $"connect accept {writer.Name} {topic}";
-        Assert.All([inLog, inTable, throughNode], run => Assert.Contains($"`actorbroker {accept}`", run.Error, StringComparison.Ordinal));
+        Assert.All([inLog, inTable, throughNode], run => Assert.Contains($"`actorbroker {accept} --", run.Error, StringComparison.Ordinal));
         (await CliRun.OfAsync([.. accept.Split(' '), "-b", node.Bootstrap, "-F", $"{node.Process.Folder}/client.properties"])).Ok();
         Assert.All(
             [await node.QueryAsync("admin", sql), await node.QueryAsync($"{topic}-reader", sql, catalog)],

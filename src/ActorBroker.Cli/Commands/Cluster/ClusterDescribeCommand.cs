@@ -63,7 +63,7 @@ internal static class ClusterDescribeCommand
 
         if (state.Cluster.Nodes.Length > 1 && state.SingleReplicas.Count() is > 0 and var single)
         {
-            output.WriteLine(SingleReplicas(state, single));
+            output.WriteAdvice(SingleReplicas(state, single));
         }
 
         if (quorum is not null)
@@ -88,7 +88,7 @@ internal static class ClusterDescribeCommand
         }
 
         WriteLimited(output, offline, state.Offline.Count());
-        if (AdviceFor(state) is { } advice) output.WriteLine(advice);
+        if (AdviceFor(state) is { } advice) output.WriteAdvice(advice);
         var lagging = new TextTable("UNDER-REPLICATED PARTITION", "LEADER", "REPLICAS", "IN SYNC");
         foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax))
         {

@@ -133,11 +133,11 @@ internal static class ClusterScrubCommand
         });
         if (!context.IsJson && !isFinal)
         {
-            context.Output.WriteLine("`actorbroker why --kind scrub` shows the results when the nodes are done.");
+            context.Output.WriteAdvice("`actorbroker why --kind scrub` shows the results when the nodes are done.");
         }
         else if (!context.IsJson && all.Any(each => each.Progress?.Remaining > 0))
         {
-            context.Output.WriteLine("`actorbroker doctor` lists the damaged ranges and their remedies.");
+            context.Output.WriteAdvice("`actorbroker doctor` lists the damaged ranges and their remedies.");
         }
     }
 

@@ -64,7 +64,7 @@ internal static class ClusterUpgradeCommand
             context.Output.WriteLine($"waiting: {string.Join(UpgradeNames.ListSeparator, status.WaitingFeatures)}");
         }
 
-        context.Output.WriteLine($"next: {first}verify your applications, then run `{UpgradeNames.FinalizeCommand}`");
+        context.Output.WriteAdvice($"next: {first}verify your applications, then run `{UpgradeNames.FinalizeCommand}`");
         if (status.Nodes.Where(node => node.AutoFinalizes).Select(node => node.Id).ToArray() is [_, ..] automatic)
         {
             context.Output.WriteLine($"warning: broker.cluster.auto-finalize is on at {MessageFormat.Nodes(automatic)}. As the metadata "

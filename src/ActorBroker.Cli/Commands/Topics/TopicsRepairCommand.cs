@@ -34,7 +34,7 @@ internal static class TopicsRepairCommand
             Print(context, topic.Name, results);
             if (!context.IsJson && results.Exists(each => each.Result == RepairResult.Lost))
             {
-                context.Output.WriteLine(
+                context.Output.WriteAdvice(
                     $"That was the known damage. `actorbroker cluster scrub {topic.Name} --decode` checks all records.");
             }
 
