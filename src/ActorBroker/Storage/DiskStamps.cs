@@ -38,7 +38,7 @@ internal sealed class DiskStamps(NodeStorage storage)
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Write()
     {
-        var atMs = Math.Max((Last?.AtMs ?? _atStartMs ?? 0) + 1, storage.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var atMs = Math.Max((Last?.AtMs ?? _atStartMs ?? 0) + 1, RetentionTime.Of(storage.Clock).NowMs);
         using var file = storage.Files.Open(FilePath);
         file.Write(Checkpoint.Encode(CheckpointKind.DiskProbe, atMs), position: 0);
         file.Flush();

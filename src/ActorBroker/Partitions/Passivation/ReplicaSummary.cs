@@ -125,8 +125,7 @@ internal sealed record ReplicaSummary(
     public static ReplicaSummary Decode(byte[] bytes)
     {
         var at = 0;
-        var hasDelayed = TrySkip(DelayedPrefix);
-        var facts = TrySkip(FactsPrefix) ? Bytes(Int()) : null;
+        var (hasDelayed, facts) = (TrySkip(DelayedPrefix), TrySkip(FactsPrefix) ? Bytes(Int()) : null);
         UncompactedTail? tail = TrySkip(UncompactedTailPrefix) ? new(Long(), Long()) : null;
         var (incarnation, epoch, vote, commit) = (Int(), Int(), Replicas(), Long());
         var memberships = ImmutableArray.CreateBuilder<MembershipAt>(Int());
