@@ -34,7 +34,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
     private readonly EventRecorder? _events;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<int, ClockSample> _samples = [];
-    private readonly Dictionary<int, DiskStamp> _marks = [];
+    private readonly Dictionary<int, DiskStamp> _stamps = [];
     private IActorRef? _file;
     private ClockState? _saved;
     private bool _isSaving;
@@ -86,7 +86,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
             _roundMs = time.MonotonicMs;
             foreach (var node in image.Nodes.Keys.Where(node => node != _self).OrderBy(node => node.Value))
             {
-                var request = new ClockRequest(time.MonotonicMs) { KnownMark = _marks.GetValueOrDefault(node.Value) };
+                var request = new ClockRequest(time.MonotonicMs) { KnownStamp = _stamps.GetValueOrDefault(node.Value) };
                 _transport.Tell(new SendToNode(node, request));
             }
         }
@@ -96,13 +96,13 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
 
     private void OnRequest(ClockRequest request)
     {
-        if (request.KnownMark is { } mark) _storage.Restore.OnKnownMark(mark);
+        if (request.KnownStamp is { } stamp) _storage.Restore.OnKnownStamp(stamp);
         var time = _clock?.Machine ?? MachineTime.Of(_storage.Clock);
         var state = _clock?.State.Advance(time) is { Mode: not ClockMode.Unconfirmed } confirmed ? confirmed : null;
         Sender.Tell(new ClockResponse(
             _self.Value, request.SentMs, time.WallMs, time.MonotonicMs + state?.Estimate, time.MonotonicMs + state?.Supported)
         {
-            Mark = _storage.Marks.Last,
+            Stamp = _storage.Stamps.Last,
         });
     }
 
@@ -115,7 +115,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (response.Mark is { } mark) _marks[response.Node] = mark;
+        if (response.Stamp is { } stamp) _stamps[response.Node] = stamp;
         var roundTripMs = time.MonotonicMs - response.SentMs;
         _samples[response.Node] = new ClockSample(
             OffsetOf(response.MachineMs)!.Value, OffsetOf(response.EstimateMs), OffsetOf(response.SupportedMs), roundTripMs);

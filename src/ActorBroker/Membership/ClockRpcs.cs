@@ -11,10 +11,10 @@ internal interface IClockRpc : ICoordinatorRpc;
 /// <param name="SentMs">The sender's monotonic time, which identifies the round.</param>
 internal sealed record ClockRequest([property: JsonPropertyName("SentMs")] long SentMs) : IClockRpc
 {
-    /// <summary>The last <see cref="ClockResponse.Mark"/> that the sender has received from this node.</summary>
-    [JsonPropertyName("KnownMark")]
+    /// <summary>The last <see cref="ClockResponse.Stamp"/> that the sender has received from this node.</summary>
+    [JsonPropertyName("KnownStamp")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public DiskStamp? KnownMark { get; init; }
+    public DiskStamp? KnownStamp { get; init; }
 }
 
 /// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="ClockSample"/> in milliseconds since
@@ -27,7 +27,7 @@ internal sealed record ClockResponse(
     [property: JsonPropertyName("SupportedMs")] long? SupportedMs) : IClockRpc
 {
     /// <summary>See <see cref="DiskStamps.Last"/>.</summary>
-    [JsonPropertyName("Mark")]
+    [JsonPropertyName("Stamp")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public DiskStamp? Mark { get; init; }
+    public DiskStamp? Stamp { get; init; }
 }

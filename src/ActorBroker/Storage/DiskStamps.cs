@@ -6,9 +6,9 @@ namespace ActorBroker.Storage;
 /// <summary>A time that a data directory has durably recorded. Only an older copy of that directory can have an earlier one.</summary>
 internal sealed record DiskStamp([property: JsonPropertyName("Folder")] Guid Folder, [property: JsonPropertyName("AtMs")] long AtMs);
 
-/// <summary>The marks that this node writes with each probe of its disk. The other nodes remember the last one that they were told, and
+/// <summary>The stamps that this node writes with each probe of its disk. The other nodes remember the last one that they were told, and
 /// so can show after a restart that the directory has gone back in time.</summary>
-/// <remarks>One actor writes; any thread reads. The previous release overwrites the file's first byte, which voids the mark.</remarks>
+/// <remarks>One actor writes; any thread reads. The previous release overwrites the file's first byte, which voids the stamp.</remarks>
 internal sealed class DiskStamps(NodeStorage storage)
 {
     public const string FileName = "disk.probe";
@@ -16,7 +16,7 @@ internal sealed class DiskStamps(NodeStorage storage)
     private long? _atStartMs;
     private long _firstOwnMs = long.MaxValue;
 
-    /// <summary>The last mark that this process has flushed, if any.</summary>
+    /// <summary>The last stamp that this process has flushed, if any.</summary>
     public DiskStamp? Last { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     private string FilePath => Path.Combine(storage.DataFolder, FileName);
@@ -34,7 +34,7 @@ internal sealed class DiskStamps(NodeStorage storage)
         }
     }
 
-    /// <summary>Opens, overwrites and flushes the file. Marks grow even if the clock goes back.</summary>
+    /// <summary>Opens, overwrites and flushes the file. Stamps grow even if the clock goes back.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Write()
     {
@@ -46,8 +46,8 @@ internal sealed class DiskStamps(NodeStorage storage)
         Last = new(storage.Identity?.Id ?? Guid.Empty, atMs);
     }
 
-    /// <summary>Whether an earlier process has flushed this mark to this directory, although the directory lacked it at the start.
+    /// <summary>Whether an earlier process has flushed this stamp to this directory, although the directory lacked it at the start.
     /// </summary>
-    public bool WasLost(DiskStamp mark) =>
-        mark.Folder == storage.Identity?.Id && mark.AtMs > _atStartMs && mark.AtMs < Volatile.Read(ref _firstOwnMs);
+    public bool WasLost(DiskStamp stamp) =>
+        stamp.Folder == storage.Identity?.Id && stamp.AtMs > _atStartMs && stamp.AtMs < Volatile.Read(ref _firstOwnMs);
 }

@@ -33,7 +33,7 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
 
     internal RestoreDetector Restore => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
 
-    internal DiskStamps Marks => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
+    internal DiskStamps Stamps => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
 
     /// <summary>A restored volume snapshot often looks like a reboot, and a journal that was cut off like an interrupted write. See
     /// <see cref="Raft.RaftCore.MayBeRestored"/>.</summary>
@@ -107,7 +107,7 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Frees space for the start on a full disk, replays the shared log, and reads the stored alarms and the disk's mark. Call it
+    /// <summary>Frees space for the start on a full disk, replays the shared log, and reads the stored alarms and the disk's stamp. Call it
     /// before using any folder.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public void Prepare()
@@ -115,7 +115,7 @@ internal sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvid
         DiskReserve.ReleaseForStartup(this);
         Replay = MayShareLog || Files.FileExists(SharedLog.FilePath) ? SharedLog.Recover(PartitionsFolder) : null;
         Disposal.SetAside.Load();
-        Marks.Load();
+        Stamps.Load();
     }
 
     /// <summary>Why an erasure is not complete yet; null once the wipe with this mark has ended.</summary>

@@ -34,9 +34,9 @@ internal sealed class RestoreDetector(NodeStorage storage)
     }
 
     /// <summary>Unlike a leader's message, this evidence needs no replicated record and survives any election.</summary>
-    public void OnKnownMark(DiskStamp mark)
+    public void OnKnownStamp(DiskStamp stamp)
     {
-        if (storage.Marks.WasLost(mark)) _isRestored = true;
+        if (storage.Stamps.WasLost(stamp)) _isRestored = true;
     }
 
     /// <summary>Notes where a partition that is older than this process continues.</summary>

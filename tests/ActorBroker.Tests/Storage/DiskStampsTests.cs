@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Storage;
 
-/// <summary>The simulation checks the alarm that follows from a lost mark.</summary>
+/// <summary>The simulation checks the alarm that follows from a lost stamp.</summary>
 public sealed class DiskStampsTests
 {
     private static readonly string Folder = MemoryDisk.Native("/data"), FilePath = Path.Combine(Folder, DiskStamps.FileName);
@@ -17,7 +17,7 @@ public sealed class DiskStampsTests
     public DiskStampsTests() => _disk.CreateFolder(Folder);
 
     [Fact]
-    public void An_older_copy_has_lost_the_later_mark_even_after_it_has_written_its_own()
+    public void An_older_copy_has_lost_the_later_stamp_even_after_it_has_written_its_own()
     {
         var first = Start();
         Probe(first);
@@ -34,7 +34,7 @@ public sealed class DiskStampsTests
     }
 
     [Fact]
-    public void A_restart_loses_no_mark_although_the_clock_has_gone_back()
+    public void A_restart_loses_no_stamp_although_the_clock_has_gone_back()
     {
         var first = Start();
         var earlier = Probe(first);
@@ -45,7 +45,7 @@ public sealed class DiskStampsTests
     }
 
     [Fact]
-    public void A_mark_that_the_previous_release_has_overwritten_shows_nothing()
+    public void A_stamp_that_the_previous_release_has_overwritten_shows_nothing()
     {
         var known = Probe(Start());
         using (var file = _disk.Open(FilePath)) file.Write("\n"u8, position: 0);
@@ -56,15 +56,15 @@ public sealed class DiskStampsTests
     private DiskStamps Start()
     {
         var identity = new DataIdentity(_disk, Folder, new NodeId(1), Guid.AllBitsSet, BrokerRelease.Current);
-        var marks = new NodeStorage(_disk, Folder, _clock) { Identity = identity }.Marks;
-        marks.Load();
-        return marks;
+        var stamps = new NodeStorage(_disk, Folder, _clock) { Identity = identity }.Stamps;
+        stamps.Load();
+        return stamps;
     }
 
-    private DiskStamp Probe(DiskStamps marks)
+    private DiskStamp Probe(DiskStamps stamps)
     {
         _clock.Advance(TimeSpan.FromSeconds(1));
-        marks.Write();
-        return marks.Last!;
+        stamps.Write();
+        return stamps.Last!;
     }
 }

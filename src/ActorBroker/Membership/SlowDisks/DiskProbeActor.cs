@@ -15,7 +15,7 @@ internal sealed class DiskProbeActor : ReceiveActor
     {
         try
         {
-            storage.Marks.Write();
+            storage.Stamps.Write();
         }
         catch (LogIOException)
         {
