@@ -1,7 +1,10 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.MultiNode.Support;
+using ActorBroker.Node.Tests;
 using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 using static Microsoft.Playwright.Assertions;
 
@@ -22,6 +25,42 @@ public sealed class OverviewPageTests(ConsoleFixture fixture)
         await CountTotalsAsync(tab, cluster);
         await ReturnAPartitionAsync(tab, cluster);
         await LoseANodeAsync(tab, cluster);
+    }
+
+    [SkippableFact]
+    public async Task Survivor_without_a_majority_names_the_dead_nodes_and_recovers_when_one_is_started()
+    {
+        var browser = await fixture.BrowserAsync();
+        using var data = new TemporaryFolder();
+        var ports = Enumerable.Range(0, 3).Select(_ => (Kafka: FreePorts.Take(), Akka: FreePorts.Take(), Http: FreePorts.Take())).ToArray();
+        using var survivor = Start(1);
+        await survivor.ReadyAsync();
+        await using var tab = await browser.OpenAsync(new Uri($"http://127.0.0.1:{ports[0].Http}/console/"), "");
+        using (NodeProcess second = Start(2), third = Start(3))
+        {
+            await Task.WhenAll(second.ReadyAsync(), third.ReadyAsync());
+
+            // Once the first node may stop, all three are voters.
+            using var api = new ConsoleClient($"http://127.0.0.1:{ports[0].Http}");
+            await Eventually.GetAsync(() => api.TryAsync("GET", "/health/ok-to-stop"), response => response.Status == HttpStatusCode.OK);
+            await tab.SeeRowsAsync("Nodes", "online", "online", "online");
+        }
+
+        await tab.SeeAsync("Node 1 has no contact with nodes 2, 3");    // the page that was open
+        await tab.Page.ReloadAsync();
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("This node is not ready");
+        await tab.SeeAsync("Node 1 has no contact with nodes 2, 3");
+        await tab.SeeAsync("Start the nodes that are down");
+        await tab.InspectAsync("no-majority");
+
+        using var returned = Start(2);
+        await returned.ReadyAsync();
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Overview");
+
+        NodeProcess Start(int id) => NodeProcess.Start(
+            "--node-id", $"{id}", "--data", Path.Combine(data.Path, $"{id}"), "--kafka-port", $"{ports[id - 1].Kafka}",
+            "--akka-port", $"{ports[id - 1].Akka}", "--http-port", $"{ports[id - 1].Http}",
+            "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{ports[0].Akka}");
     }
 
     private static async Task CountTotalsAsync(Tab tab, TestCluster cluster)
