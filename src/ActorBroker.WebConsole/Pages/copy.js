@@ -46,9 +46,9 @@ function reviewOf({ total, target, state: { copied, isDone, stepAt } }, startOve
   return {
     verb: total > 0 && `Copy ${count(total, 'record')}`,
     content: [
-      (copied > 0 || stepAt != null) && notice(stepAt == null ? 'accent' : 'warning',
+      (copied > 0 || stepAt != null) && notice(stepAt == null ? 'accent' : 'warning', h('div.stack',
         h('p', `${earlier}, which this one leaves out. `, stepAt != null && `Its last step was interrupted. ${mayRepeat}`),
-        button('Start over', startOver, 'small')),
+        h('div', button('Start over', startOver, 'small')))),
       h('p', total > 0
         ? `${count(total, 'record')} will be written to ${target}, the oldest first, with keys, headers and times. This cannot be undone.`
         : 'There are no records to copy.'),
