@@ -34,15 +34,13 @@ internal static class ClusterDecommissionCommand
     /// <returns>True, once the node is gone from the metadata.</returns>
     private static async Task<bool> WaitAsync(CommandContext context, NodeId node)
     {
-        var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
-        var progress = new Progress(context.Io);
+        var progress = new ReassignmentProgress(context);
         while (await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation) is var state
             && state.Cluster.Nodes.Any(other => other.Id == node))
         {
-            progress.Report(
+            await progress.WaitAsync(
                 $"node {node} has "
                     + $"{MessageFormat.Count(state.Partitions.Count(each => each.Partition.Replicas.Contains(node)), "partition")} left");
-            await backoff.WaitAsync(context.Cancellation);
         }
 
         return true;

@@ -33,8 +33,7 @@ internal static class ClusterDrainCommand
     /// <returns>The number of partitions that stay on the node because no other node can take their replicas.</returns>
     private static async Task<int> WaitAsync(CommandContext context, NodeId node)
     {
-        var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
-        var progress = new Progress(context.Io);
+        var progress = new ReassignmentProgress(context);
         while (true)
         {
             var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
@@ -49,8 +48,7 @@ internal static class ClusterDrainCommand
                 return onNode.Length;
             }
 
-            progress.Report($"node {node} has {MessageFormat.Count(left, "partition")} left, and leads {led}");
-            await backoff.WaitAsync(context.Cancellation);
+            await progress.WaitAsync($"node {node} has {MessageFormat.Count(left, "partition")} left, and leads {led}");
         }
     }
 }

@@ -56,8 +56,7 @@ internal static class ClusterScaleDownCommand
 
     private static async Task<bool> WaitAsync(CommandContext context, NodeId[] leaving)
     {
-        var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
-        var progress = new Progress(context.Io);
+        var progress = new ReassignmentProgress(context);
         while (true)
         {
             var state = await ClusterState.ReadWithHiddenAsync(context.Admin, context.Cancellation);
@@ -67,8 +66,7 @@ internal static class ClusterScaleDownCommand
                 return true;
             }
 
-            progress.Report($"{MessageFormat.Count(left, "partition")} left to move");
-            await backoff.WaitAsync(context.Cancellation);
+            await progress.WaitAsync($"{MessageFormat.Count(left, "partition")} left to move");
         }
     }
 }

@@ -24,13 +24,11 @@ internal static class ReassignmentWait
     private static async Task<PartitionDescription[]> WaitAsync(
         CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isAtTarget)
     {
-        var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
-        var progress = new Progress(context.Io);
+        var progress = new ReassignmentProgress(context);
         while ((await context.Admin.ReadReassignmentsAsync(TrashNames.IsHiddenName(topic), timeout: null, context.Cancellation))
             .Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
         {
-            progress.Report($"{MessageFormat.Count(left, "partition")} of {partitions.Length} still to move");
-            await backoff.WaitAsync(context.Cancellation);
+            await progress.WaitAsync($"{MessageFormat.Count(left, "partition")} of {partitions.Length} still to move");
         }
 
         // The node that answers the Metadata request may lag behind the metadata leader and still show the old replicas.
