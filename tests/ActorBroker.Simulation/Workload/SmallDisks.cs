@@ -8,13 +8,15 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>A single node with partitions of random sizes grows into a cluster of small and unequal disks, with default settings. It is
 /// then drained, disks are replaced, and another program takes space. <see cref="SpaceChecker"/> watches all along. What did not fit is
 /// reported, and moves once there is space.</summary>
-internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, nodeCount: 4, trace)
+internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, nodeCount: 4, trace, Lasting)
 {
-    private const string Single = "single", Grown = "grown", Steady = "steady", Deleted = "deleted";
+    /// <summary>The defaults of the node program. An embedded node has no trash and no reserves.</summary>
+    private const string Lasting = $"broker.data-dir = \"{Node.DataFolder}\", broker.cluster.trash-retention = 24h";
+    private const string Single = "single", Grown = "grown", Large = "large", Steady = "steady", Deleted = "deleted";
     private const int SinglePartitions = 6, GrownPartitions = 2, RecordBytes = 50_000, LargeDiskBytes = 200 << 20;
     private static readonly TimeSpan StepTime = TimeSpan.FromSeconds(25), Limit = TimeSpan.FromMinutes(2);
 
-    private readonly Dictionary<(string Topic, int Partition), long> _bytes = [];
+    private readonly Dictionary<TopicPartition, long> _bytes = [];
     private SpaceChecker? _checker;
 
     protected override int InitialNodes => 1;
@@ -28,19 +30,23 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
 
     private ClusterImage Image => Nodes.Select(node => node.Metadata.Current).MaxBy(image => image.Version)!;
 
-    private SpaceChecker Checker => _checker ??= new(World, Nodes, () => Image, (topic, number) => _bytes.GetValueOrDefault((topic, number)));
+    private SpaceChecker Checker => _checker ??= new(World, Nodes, () => Image, _bytes.GetValueOrDefault);
 
     protected override async Task RunAsync()
     {
         Array.ForEach(Nodes, node => node.Disk.Size = node == First ? LargeDiskBytes : World.Random.Next(3 << 20, 7 << 20));
-        await CreateAsync(new NewTopic(Single, SinglePartitions, ReplicationFactor: 1), recordsMax: 70);
-        await CreateAsync(new NewTopic(Grown, GrownPartitions), recordsMax: 12);
+        await CreateAsync(new NewTopic(Single, SinglePartitions, ReplicationFactor: 1), recordsMin: 1, recordsMax: 70);
+        await CreateAsync(new NewTopic(Grown, GrownPartitions), recordsMin: 1, recordsMax: 12);
+        await CreateAsync(new NewTopic(Large, Partitions: 1, ReplicationFactor: 1), recordsMin: 70, recordsMax: 70);
+        await MoveLargeAsync(First);
+        await Client.Admin.AlterConfigsAsync(Large, new Dictionary<string, string> { ["follower.replication.throttled.replicas"] = "*" });
         _ = Checker.WatchAsync();
         try
         {
             await JoinAsync(Small);
             await CreateOnSmallNodeAsync(Deleted);
             await Client.Admin.DeleteTopicAsync(Deleted);
+            await RequireAsync("the topic is in the trash", () => Image.HiddenTopics.Any());
             await CreateOnSmallNodeAsync(Steady);
             var load = new SteadyLoad(World, Client, Steady, partitions: 1);
             load.Start();
@@ -60,7 +66,7 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
         await JoinAsync(Nodes[2]);
         await World.Pause(StepTime);
         await JoinAsync(Nodes[3]);
-        Func<Task>[] steps = [DrainAsync, ReplaceDiskAsync, TakeSpaceBeforeCopyAsync, TakeSpaceDuringCopyAsync];
+        Func<Task>[] steps = [ReplaceDiskAsync, TakeSpaceBeforeCopyAsync, TakeSpaceDuringCopyAsync];
         World.Random.Shuffle(steps);
         foreach (var step in steps)
         {
@@ -68,14 +74,13 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
             await step();
         }
 
+        await Client.Admin.DrainNodeAsync(First.Id);
         await World.Pause(StepTime);
         if (!await WithinAsync(Limit, () => IsDrained() || Nodes.Any(node => node.Metadata.SpaceWait is not null)))
         {
             Report("the drain makes no progress, and nothing says why");
         }
     }
-
-    private Task DrainAsync() => Client.Admin.DrainNodeAsync(First.Id);
 
     /// <summary>The replicas that are lost have other copies, but may not fit on the new disk.</summary>
     private async Task ReplaceDiskAsync()
@@ -88,64 +93,46 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
         await JoinAsync(node);
     }
 
-    /// <summary>The metadata leader still has a report of much space when the copy begins.</summary>
-    private async Task TakeSpaceBeforeCopyAsync()
+    /// <summary>The metadata leader usually still has a report of much space when the copy begins.</summary>
+    private Task TakeSpaceBeforeCopyAsync() => WithSpaceOnSmallNodeAsync(async () =>
     {
-        await EnlargeSmallDiskAsync();
         Checker.LeaveRoom(Small, bytes: 400_000);
         await World.Pause(Small.Settings.Space.CheckInterval);
-        await TryMoveLargestAsync();
-        await World.Pause(StepTime);
-        await ReleaseAsync();
-    }
-
-    /// <summary>The disk falls below the mark for purging, and only the copy's end brings it above again.</summary>
-    private async Task TakeSpaceDuringCopyAsync()
-    {
-        await EnlargeSmallDiskAsync();
-        await ThrottleAsync(100_000);
-        var before = Small.Disk.BytesUsed;
-        await TryMoveLargestAsync();
-        if (await WithinAsync(StepTime, () => Small.Disk.BytesUsed > before + 500_000 && IsCopyingToSmallNode()))
-        {
-            Checker.LeaveRoom(Small, bytes: -50_000);
-        }
-
-        await World.Pause(StepTime);
-        await ThrottleAsync(long.MaxValue);
-        await ReleaseAsync();
-
-        bool IsCopyingToSmallNode() => Image.Topic(Single)!.Partitions.Any(partition => partition.Move?.To == Small.Id);
-    }
-
-    /// <summary>Waits until the node has reported the new space.</summary>
-    private async Task EnlargeSmallDiskAsync()
-    {
-        Small.Disk.Size = Small.Disk.BytesUsed + (6 << 20);
-        await World.Pause(TimeSpan.FromSeconds(11));
-    }
-
-    private async Task TryMoveLargestAsync()
-    {
-        var elsewhere = Image.Topic(Single)!.Partitions.Where(partition => !partition.Involves(Small.Id));
-        if (elsewhere.MaxBy(partition => _bytes[(Single, partition.Number)]) is not { } largest) return;
         try
         {
-            await Client.Admin.ReassignPartitionsAsync([new TopicPartition(Single, largest.Number)], [Small.Id]);
+            await MoveLargeAsync(Small);
         }
         catch (BrokerException refused) when (refused.Message.Contains("has room for", StringComparison.Ordinal))
         {
-            // The metadata leader knew better already.
+            // A new report has arrived in between.
         }
+    });
+
+    /// <summary>The disk falls below the mark for purging, and only the copy's end brings it above again.</summary>
+    private Task TakeSpaceDuringCopyAsync() => WithSpaceOnSmallNodeAsync(async () =>
+    {
+        await ThrottleAsync(100_000);
+        await MoveLargeAsync(Small);
+        var name = new TopicPartition(Large, 0);
+        await RequireAsync("the copy has begun", () => Small.Directory.FindAny(name)?.Metrics?.Bytes > 500_000);
+        Checker.LeaveRoom(Small, bytes: -50_000);
+        await RequireAsync("the copy is cancelled", () => !Image.Partition(name)!.Involves(Small.Id));
+        await ThrottleAsync(long.MaxValue);
+    });
+
+    private async Task WithSpaceOnSmallNodeAsync(Func<Task> step)
+    {
+        var size = Small.Disk.Size;
+        Small.Disk.Size += 12 << 20;
+        await World.Pause(StepTime);
+        await step();
+        await World.Pause(StepTime);
+        await MoveLargeAsync(First);
+        (Small.Disk.Size, Small.Disk.BytesMax) = (Math.Max(size, Small.Disk.BytesUsed + (1 << 20)), long.MaxValue);
+        Checker.OnSpaceTaken();
     }
 
-    private async Task ReleaseAsync()
-    {
-        TopicPartition[] pinned = [.. Image.Topic(Single)!.Partitions.Where(partition => partition.Placement == PlacementKind.Pinned)
-            .Select(partition => new TopicPartition(Single, partition.Number))];
-        if (pinned.Length > 0) await Client.Admin.CancelReassignmentsAsync(pinned);
-        Small.Disk.BytesMax = long.MaxValue;
-    }
+    private Task MoveLargeAsync(Node to) => Client.Admin.ReassignPartitionsAsync([new TopicPartition(Large, 0)], [to.Id]);
 
     private Task ThrottleAsync(long rate) =>
         Client.Admin.AlterConfigsAsync(Small.Id, new Dictionary<string, string> { ["follower.replication.throttled.rate"] = $"{rate}" });
@@ -158,10 +145,10 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
         await RequireAsync("no node reports a wait", () => Nodes.All(node => node.Metadata.SpaceWait is null));
         await RequireAsync("every replica is in sync", () => !LeaderInvariant.Violations(Nodes).Any());
         if (Image.Topic(Single)!.Partitions.Any(partition => partition.Replicas.Length != 1)) Report("a chosen replication factor changed");
-        foreach (var ((topic, number), bytes) in _bytes)
+        foreach (var (name, bytes) in _bytes)
         {
-            var name = new TopicPartition(topic, number);
-            if (Image.Partition(name)!.Replicas.Any(node => Nodes[node.Value - 1].LogOf(name).Length < bytes)) Report($"{name} lost records");
+            var shortest = Image.Partition(name)!.Replicas.Min(node => Nodes[node.Value - 1].LogOf(name).Length);
+            if (shortest < bytes) Report($"a replica of {name} has {shortest} of {bytes} bytes");
         }
 
         static bool HasThreeReplicas(PartitionImage partition) => partition is { Replicas.Length: 3, Move: null };
@@ -169,13 +156,14 @@ internal sealed class SmallDisks(int seed, Trace trace) : ClusterScenario(seed, 
 
     private bool IsDrained() => !Image.Topics.Values.SelectMany(topic => topic.Partitions).Any(partition => partition.Involves(First.Id));
 
-    private async Task CreateAsync(NewTopic topic, int recordsMax)
+    private async Task CreateAsync(NewTopic topic, int recordsMin, int recordsMax)
     {
         await Client.Admin.CreateTopicAsync(topic);
         for (var number = 0; number < topic.Partitions; number++)
         {
-            await WriteAsync(topic.Name, number, World.Random.Next(1, recordsMax + 1));
-            _bytes[(topic.Name, number)] = First.LogOf(new TopicPartition(topic.Name, number)).Length;
+            await WriteAsync(topic.Name, number, World.Random.Next(recordsMin, recordsMax + 1));
+            var name = new TopicPartition(topic.Name, number);
+            _bytes[name] = First.LogOf(name).Length;
         }
     }
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>No reassignment harms a node: it starts only if its replica fits, and no node refuses producers or purges a deleted topic.
 /// It reads the disks themselves, and not what the nodes report.</summary>
 /// <param name="bytesOf">The records that a partition is known to have.</param>
-internal sealed class SpaceChecker(VirtualWorld world, Node[] nodes, Func<ClusterImage> image, Func<string, int, long> bytesOf)
+internal sealed class SpaceChecker(VirtualWorld world, Node[] nodes, Func<ClusterImage> image, Func<TopicPartition, long> bytesOf)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -28,12 +28,15 @@ internal sealed class SpaceChecker(VirtualWorld world, Node[] nodes, Func<Cluste
     public static long RoomOf(Node node) =>
         node.Disk.MeasureDisk("/").Usable - node.Settings.Space.EvictionMarkOf(node.Disk.Size);
 
-    /// <summary>Another program takes space, so a move may start on an outdated report. It must still do no harm.</summary>
+    /// <summary>Another program takes space.</summary>
     public void LeaveRoom(Node node, long bytes)
     {
         node.Disk.BytesMax = node.Disk.BytesUsed + node.Settings.Space.EvictionMarkOf(node.Disk.Size) + bytes;
-        _uninformedUntil = world.Now + ReportDelay;
+        OnSpaceTaken();
     }
+
+    /// <summary>For a while, a move may start on an outdated report. It must still do no harm.</summary>
+    public void OnSpaceTaken() => _uninformedUntil = world.Now + ReportDelay;
 
     public async Task WatchAsync()
     {
@@ -56,7 +59,7 @@ internal sealed class SpaceChecker(VirtualWorld world, Node[] nodes, Func<Cluste
         var started = from topic in now.Topics.Values
                       from partition in topic.Partitions
                       where partition.Move is { HasTarget: true } move && _moves.Add(move.Number)
-                      select (partition.Move!.To, Bytes: bytesOf(topic.Name, partition.Number));
+                      select (partition.Move!.To, Bytes: bytesOf(new(topic.Name, partition.Number)));
         foreach (var (node, bytes) in started.AggregateBy(each => each.To, 0L, (sum, each) => sum + each.Bytes))
         {
             if (bytes > 0 && bytes > _roomBefore[node.Value - 1] && world.Now >= _uninformedUntil)
