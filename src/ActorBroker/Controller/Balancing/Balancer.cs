@@ -228,7 +228,7 @@ internal static class Balancer
         public int[] ReplicaCounts { get; }
 
         /// <summary>The node's movable partitions that are not in the plan yet.</summary>
-        public IReadOnlyList<PartitionImage> MovableOn(int index) => (IReadOnlyList<PartitionImage>?)_movable[index] ?? [];
+        public List<PartitionImage> MovableOn(int index) => _movable[index] ?? [];
 
         public int Difference(int from, int to) => ReplicaCounts[from] - ReplicaCounts[to];
 
