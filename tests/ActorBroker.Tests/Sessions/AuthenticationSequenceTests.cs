@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
-using ActorBroker.Cluster;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Kafka.Messages;
