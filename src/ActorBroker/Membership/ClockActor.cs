@@ -12,7 +12,7 @@ internal sealed record CompareClocks;
 
 /// <summary>Keeps the node's <see cref="ClusterClock"/> current: it asks the other nodes for their time, and reports skew.</summary>
 /// <remarks>Only the responses of one round are compared, so clocks that were wrong at different times never form a majority.
-/// The same messages carry each node's <see cref="DiskStamp"/> there and back, which shows whether its disk has gone back in time.</remarks>
+/// The same messages carry each node's <see cref="DiskStamp"/> there and back, which exposes a disk that has gone back in time.</remarks>
 internal sealed class ClockActor : ReceiveActor, IWithTimers
 {
     /// <summary>The time between two rounds of requests. A response counts only until the next round begins, so this also bounds the error
