@@ -8,9 +8,9 @@ public sealed class ScrubRateTests
     private const long LargeNodeBytes = 50L * 1024 * ByteSizes.GiB;
 
     [Fact]
-    public void An_automatic_rate_lets_a_large_node_finish_within_the_interval()
+    public void The_default_rate_lets_a_large_node_finish_within_the_interval()
     {
-        var settings = Read("broker.storage.scrub-rate=auto");
+        var settings = Read();
 
         Assert.InRange(LargeNodeBytes / settings.RateFor(LargeNodeBytes), 1, settings.Interval!.Value.TotalSeconds);
         Assert.Equal(16 * ByteSizes.MiB, settings.RateFor(ByteSizes.GiB));
