@@ -20,7 +20,11 @@ internal static partial class ConnectorReports
     public static ConnectorStatus? CurrentStatus(
         ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all, TimeProvider clock) =>
         all.GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision
-        && clock.GetUtcNow() - status.Time < StatusAgeMax ? status : null;
+        && clock.GetUtcNow() - status.Time < StatusAgeMax ? status.WithEarlierRuns() : null;
+
+    /// <summary>A running connector with an alarm may be copying nothing, so it must not look healthy.</summary>
+    public static string? WithAlarm(string? state, string? alarm) =>
+        alarm is not null && "running".Equals(state, StringComparison.OrdinalIgnoreCase) ? $"{state} with alarm" : state;
 
     [GeneratedRegex(@"^__connect\.(?<workers>[a-z0-9-]{1,40})\.descriptions\z")]
     private static partial Regex Descriptions();

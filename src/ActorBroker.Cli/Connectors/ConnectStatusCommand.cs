@@ -32,9 +32,9 @@ internal static class ConnectStatusCommand
                 var lag = status?.Lag is not { Unit: not KnownLosses.UnknownLag } behind ? "-"
                     : behind.Unit == "bytes" ? MessageFormat.Size(behind.Amount)
                     : $"{behind.Amount} {behind.Unit}";
+                var state = ColouredCell.State(ConnectorReports.WithAlarm(StateOf(connector, status), status?.Lag?.Alarm));
                 table.Add(
-                    connector.Name, connector.Kind, ColouredCell.State(StateOf(connector, status)), status?.Worker, lag, status?.Records,
-                    status?.DeadLetters, status?.Failures);
+                    connector.Name, connector.Kind, state, status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
                 all.Add(ToJson(connector, status));
                 errors.AddRange(
                     new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));

@@ -15,6 +15,9 @@ public sealed class ConnectorCatalog
     /// <summary>The worker group that broker nodes join.</summary>
     public const string DefaultGroup = "main";
 
+    /// <summary>The client ID with which workers count the records of a lag, so that the lineage map can leave those reads out.</summary>
+    internal const string LagClientId = "connect-lag";
+
     /// <summary>The partition count of the descriptions topic. Workers divide its partitions among themselves, so at most this many workers
     /// have work.</summary>
     private const int WorkersMax = 12;
@@ -27,7 +30,7 @@ public sealed class ConnectorCatalog
         _client = client;
         GroupId = InternalNames.ConnectPrefix + Checked(group);
         Descriptions = new CompactedTopic(client, DescriptionsOf(group), WorkersMax);
-        Statuses = new CompactedTopic(client, $"{GroupId}.status");
+        Statuses = new CompactedTopic(client, StatusesOf(group));
     }
 
     /// <summary>The workers' consumer group; the names of their topics and transactional ids begin with it.</summary>
@@ -39,6 +42,8 @@ public sealed class ConnectorCatalog
 
     /// <summary>The topic of a group's connector descriptions, created with its first connector.</summary>
     public static string DescriptionsOf(string group) => InternalNames.ConnectorDescriptionsOf(group);
+
+    internal static string StatusesOf(string group) => $"{InternalNames.ConnectPrefix}{group}.status";
 
     /// <summary>A connector's offsets topic. Each connector has its own topic, so one connector's open transaction cannot block
     /// another.</summary>
@@ -63,8 +68,12 @@ public sealed class ConnectorCatalog
 
     /// <summary>Reads the latest status of each connector, by name. The statuses of a connector's tasks are combined.</summary>
     public async Task<IReadOnlyDictionary<string, ConnectorStatus?>> ReadStatusesAsync(CancellationToken ct = default) =>
-        TaskStatuses.Combine((await Statuses.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false))
-            .ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value)));
+        TaskStatuses.Combine(await ReadTaskStatusesAsync(waitsForTransactions: false, ct).ConfigureAwait(false));
+
+    /// <inheritdoc cref="CompactedTopic.ReadAsync"/>
+    internal async Task<Dictionary<string, ConnectorStatus?>> ReadTaskStatusesAsync(bool waitsForTransactions, CancellationToken ct) =>
+        (await Statuses.ReadAsync(waitsForTransactions, ct).ConfigureAwait(false))
+            .ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value));
 
     /// <inheritdoc cref="CompactedTopic.ReadAsync"/>
     public async Task<ImmutableDictionary<string, string>> ReadPositionsAsync(

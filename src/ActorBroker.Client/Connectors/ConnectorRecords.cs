@@ -80,4 +80,19 @@ public sealed record ConnectorStatus(string Revision, string Worker, ConnectorSt
 
     /// <summary>Why it is failing, without secrets.</summary>
     public string? Error { get; init; }
+
+    /// <summary>Null if a worker of release 1.5.0 has reported the status.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal EarlierRuns? Earlier { get; init; }
+
+    /// <summary>The status as operators see it, whose counts include those from before each pause, restart and change of worker.</summary>
+    internal ConnectorStatus WithEarlierRuns() => Earlier is not { } earlier ? this : this with
+    {
+        Records = Records + earlier.Records,
+        DeadLetters = DeadLetters + earlier.DeadLetters,
+        Failures = Failures + earlier.Failures,
+        Error = Error ?? earlier.Error,
+        Earlier = null,
+    };
 }

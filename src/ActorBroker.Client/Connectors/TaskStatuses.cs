@@ -10,10 +10,25 @@ internal static class TaskStatuses
     {
         var tasks = reported.ToLookup(each => each.Key.Split('.')[0], each => each.Value);
         return reported.Where(each => tasks.Contains(each.Key)).ToDictionary(
-            each => each.Key,
-            each => each.Value is { Tasks: > 1 } first
-                ? Combine([.. tasks[each.Key].OfType<ConnectorStatus>().Where(task => task.Revision == first.Revision)])
-                : each.Value);
+            each => each.Key, each => each.Value is { } first ? Combine(first, [.. tasks[each.Key].OfType<ConnectorStatus>()]) : null);
+    }
+
+    /// <param name="all">Also those of tasks that have yet to start this revision, or that it no longer has. Their counts stay.</param>
+    private static ConnectorStatus Combine(ConnectorStatus first, ConnectorStatus[] all)
+    {
+        if (all is [{ Tasks: 1 }]) return first;
+        var combined = first.Tasks > 1 ? Combine(Array.FindAll(all, task => task.Revision == first.Revision)) : first;
+        if (first.Earlier is not { Lineage: var lineage }) return combined;
+        var total = all.Where(task => task.Revision == first.Revision || task.Earlier?.Lineage == lineage)
+            .Aggregate(new EarlierRuns(lineage), (sum, task) => sum.Plus(task.WithEarlierRuns()));
+        return combined with
+        {
+            Earlier = new(
+                lineage, total.Records - combined.Records, total.DeadLetters - combined.DeadLetters, total.Failures - combined.Failures)
+            {
+                Error = all.Where(task => task.Revision == first.Revision).Max(task => task.Earlier?.Error),
+            },
+        };
     }
 
     /// <summary>The combined status has the time of the oldest task status, so it looks stale if any task has lost its worker.</summary>

@@ -15,6 +15,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private const int DeadLettersInRowMax = 100;
     private static readonly TimeSpan StatusIntervalMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StallTime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LastStatusTimeLimit = TimeSpan.FromSeconds(2);
     private readonly WorkerContext _workerContext;
     private readonly ConnectorDescription _description;
     private readonly ConnectorTask _task;
@@ -22,19 +23,22 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Producer<string, string> _producer;
+    private readonly LastStatuses _lastStatuses;
     private StoredState? _stored;
     private ConnectorStatus _status;
     private ConnectorStatus? _published;
     private ConnectorStatus? _metered;
     private Task _run = Task.CompletedTask;
+    private Task _publication = Task.CompletedTask;
     private long _publishedAt;
     private long _lastProgressAt;
     private long _deadLettersInRow;
     private long? _openedAt;
     private bool _isMeasuring;
 
-    public ConnectorActor(WorkerContext workerContext, ConnectorDescription description, ConnectorTask task)
+    public ConnectorActor(WorkerContext workerContext, ConnectorDescription description, ConnectorTask task, LastStatuses last)
     {
+        _lastStatuses = last;
         (_workerContext, _description, _task, _jobs) =
             (workerContext, description, task, new ConnectorJobs(workerContext, description, task));
         _producer = workerContext.Client.CreateProducer<string, string>(new() { CloseTimeout = TimeSpan.FromSeconds(1) });
@@ -46,6 +50,10 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         Receive<RunFailed>(OnFailed);
         Receive<MeasureTick>(_ => OnTick());
         Receive<LagMeasured>(OnMeasured);
+        Receive<EarlierRunsRead>(m => OnEarlierRunsRead(m.Runs));
+        Receive<ReadEarlierRuns>(_ => OnReadEarlierRuns());
+        Receive<EarlierRunsUnread>(_ =>
+            Timers.StartSingleTimer(nameof(ReadEarlierRuns), new ReadEarlierRuns(), workerContext.Options.MeasureInterval));
         Receive<Status.Failure>(_ => _published = null);    // the status was not stored; publish it again on the next tick
         Receive<Stop>(_ => OnStop());
     }
@@ -58,6 +66,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PreStart()
     {
+        OnReadEarlierRuns();
         if (_description.Goal != ConnectorGoal.Delete)
         {
             Timers.StartPeriodicTimer(nameof(MeasureTick), new MeasureTick(), TimeSpan.Zero, _workerContext.Options.MeasureInterval);
@@ -80,6 +89,19 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         _producer.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
     }
 
+    private void OnReadEarlierRuns()
+    {
+        var description = _description;
+        _lastStatuses.OfAsync(_task.NameIn(description), _end.Token)
+            .PipeTo(Self, success: last => new EarlierRunsRead(EarlierRuns.Of(description, last)), failure: _ => new EarlierRunsUnread());
+    }
+
+    private void OnEarlierRunsRead(EarlierRuns earlier)
+    {
+        _status = _status with { Earlier = earlier };
+        if (_description.Goal != ConnectorGoal.Delete || _status.State == ConnectorState.Failing) PublishStatus();
+    }
+
     private void OnProgressed(Progressed progressed)
     {
         // A batch that stored nothing reports the same state object, and does not count as progress. OnMeasured decides from the lag
@@ -89,15 +111,17 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         (_stored, _lastProgressAt) = (progressed.State, Clock.GetTimestamp());
         _openedAt ??= _lastProgressAt;
         _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
-        _status = _status with
-        {
-            Records = _status.Records + progressed.Records,
-            DeadLetters = _status.DeadLetters + progressed.DeadLetters,
-        };
+        Count(progressed);
 
         // A restart does not prove recovery: a failing connector must process a record first.
         if (_status.State != ConnectorState.Failing || progressed.Records + progressed.DeadLetters > 0) Enter(ConnectorState.Running);
     }
+
+    private void Count(Progressed progressed) => _status = _status with
+    {
+        Records = _status.Records + progressed.Records,
+        DeadLetters = _status.DeadLetters + progressed.DeadLetters,
+    };
 
     private void OnFailed(RunFailed failed)
     {
@@ -156,21 +180,48 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 
     private void PublishStatus()
     {
+        _workerContext.Meter.SetStatus(_description.Name, _task.Index, _metered = _status);
+
+        // A status without the earlier counts would overwrite their only copy.
+        if (_status.Earlier is not { } earlier) return;
+        var hasRun = _description.Goal != ConnectorGoal.Pause && _status.State != ConnectorState.Starting;
+        if (hasRun && earlier.Error is not null) _status = _status with { Earlier = earlier with { Error = null } };
         if (_status == _published && Clock.GetElapsedTime(_publishedAt) < StatusIntervalMax) return;
         (_published, _publishedAt) = (_status, Clock.GetTimestamp());
-        _workerContext.Meter.SetStatus(_description.Name, _task.Index, _metered = _status);
         var lag = _status.Lag is { } measured && measured.Alarm == _status.Error ? measured with { Alarm = null } : _status.Lag;
         var record = _workerContext.Catalog.RecordOf(
             _task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count, Lag = lag });
-        ((Task)_producer.SendAsync(record)).PipeTo(Self);
+        _publication = _producer.SendAsync(record);
+        _publication.PipeTo(Self);
     }
 
     private void OnStop()
     {
-        Become(() => ReceiveAny(_ => { }));
+        Become(() =>
+        {
+            Receive<Progressed>(Count);
+            Receive<RunEnded>(_ => OnRunEnded());
+            ReceiveAny(_ => { });
+        });
         Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.TimeLimit, Clock)
+            .PipeTo(Self, success: () => new RunEnded(), failure: _ => new RunEnded());
+    }
+
+    /// <summary>The task's next run continues from the counts that this one has stored.</summary>
+    private void OnRunEnded()
+    {
+        if ((_status.Records, _status.DeadLetters) != (_published?.Records ?? 0, _published?.DeadLetters ?? 0)) PublishStatus();
+        _publication.WaitAsync(LastStatusTimeLimit, Clock)
             .PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
     }
 
     private sealed record MeasureTick;
+
+    private sealed record ReadEarlierRuns;
+
+    private sealed record EarlierRunsRead(EarlierRuns Runs) : IDeadLetterSuppression;
+
+    private sealed record EarlierRunsUnread : IDeadLetterSuppression;
+
+    private sealed record RunEnded;
 }

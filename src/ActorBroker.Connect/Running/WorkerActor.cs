@@ -180,9 +180,10 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
             if (!_wanted.TryGetValue(name, out var wanted) || wanted.Connector.Revision != revision) actor.Tell(new Stop());
         }
 
+        var last = new LastStatuses(_workerContext.Catalog, _end.Token);
         foreach (var (name, (connector, task)) in _wanted.Where(work => !_running.ContainsKey(work.Key)))
         {
-            var actor = Context.ActorOf(Props.Create(() => new ConnectorActor(_workerContext, connector, task)), name);
+            var actor = Context.ActorOf(Props.Create(() => new ConnectorActor(_workerContext, connector, task, last)), name);
             _running[name] = (connector.Revision, Context.Watch(actor));
         }
 

@@ -19,6 +19,7 @@ internal static class HeldFormat
         "FileCheckpoint.content", "TableState.rewound-from", "TableState.erasures-applied-to", "TableState.last-erasures",
         "TableState.deleted-since-ms", "TableState.rewrite-before", "TableState.replaced", "KeyHistory.unique", "KeyHistory.deletes",
         "CheckpointKind.DiskProbe", "ClockRequest.KnownStamp", "ClockResponse.Stamp",
+        "ConnectorStatus.earlier",
     ];
 
     public static bool Includes(Type type) => !WrittenAfterFinalization.Contains(type.Name);
