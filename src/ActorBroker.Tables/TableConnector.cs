@@ -66,7 +66,9 @@ internal sealed class TableConnector(ConnectorContext context, TableContext tabl
         if (!options.IsEnabled) return new(null, state) { IsDisabled = true };
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
         var offsets = state[TableWriterState.Offsets];
-        var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, state[TableWriterState.Alarm]);
+        var ranges = ends.Select(
+            (end, number) => new PendingRange(topic.Id, new(topic.Name, number), offsets.ElementAtOrDefault(number), end));
+        var lag = new ConnectorLag(await Pending.CountAsync(ranges, options.CommitInterval, ct), Unit, state[TableWriterState.Alarm]);
         return new(lag, state, options.CommitInterval) { Losses = KnownLosses.AlarmOf(context.Name, state) };
     }
 

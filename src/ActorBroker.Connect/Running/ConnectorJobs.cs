@@ -31,6 +31,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
     private readonly SourceResources _resources = new(workerContext.Client, workerContext.Catalog, description);
     private readonly LossCopies _copies = new(workerContext.Client, workerContext.Catalog, description);
+    private readonly PendingRecords _pending = new(workerContext.Client, workerContext.Options.Clock);
 
     /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
     public async Task RunAsync(Action<Progressed> onProgress, CancellationToken ct)
@@ -75,6 +76,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
         offsets ??= await _resources.AddToAsync(await _copies.ReadWithOffsetsAsync(isPaused, limit.Token), limit.Token);
         LagMeasured measured = new(null, offsets);
         var storesLosses = false;
+        _pending.IsIdle = isIdle;
         try
         {
             await WithConnectorAsync(async (connector, common) =>
@@ -82,8 +84,9 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                 storesLosses = connector is SinkConnector or SourceConnector { StoresLosses: true };
                 measured = connector is SinkConnector sink
                     ? new(
-                        await SinkRun.MeasureAsync(workerContext.Client.Admin, common, task, offsets, limit.Token), offsets,
-                        sink.Batching.Linger)
+                        await SinkRun.MeasureAsync(
+                            workerContext.Client.Admin, common, task, offsets, _pending, sink.Batching.Linger, limit.Token),
+                        offsets, sink.Batching.Linger)
                     : connector is SelfRunningConnector selfRunning ? await selfRunning.MeasureAsync(offsets, limit.Token)
                     : await StopOf(common).MeasureAsync((SourceConnector)connector, offsets, isIdle, limit.Token);
                 if (measured.Lag is { Waiting: not null } lag && isPaused)
@@ -122,7 +125,7 @@ internal sealed class ConnectorJobs(WorkerContext workerContext, ConnectorDescri
                 (source.ReadOffsetsOf, source.StateTopic) = (ReadOffsetsAsync, $"{workerContext.Catalog.GroupId}.state.{description.Name}");
             }
 
-            if (connector is SelfRunningConnector selfRunning) selfRunning.Worker = workerContext;
+            if (connector is SelfRunningConnector selfRunning) (selfRunning.Worker, selfRunning.Pending) = (workerContext, _pending);
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
             settings.RefuseUnknown();
             var placed = ConnectorTask.CountIn(description.Settings);

@@ -6,6 +6,9 @@ internal abstract class SelfRunningConnector : Connector
     /// <summary>Set before any method is called.</summary>
     public WorkerContext Worker { get; set; } = null!;
 
+    /// <summary>Only for <see cref="MeasureAsync"/>. It outlasts this instance.</summary>
+    public PendingRecords Pending { get; set; } = null!;
+
     /// <param name="log">The run's transactional writer, which has already fenced all earlier runs.</param>
     public abstract Task RunAsync(ConnectorTransactions log, CancellationToken ct);
 

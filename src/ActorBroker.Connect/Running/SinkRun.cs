@@ -32,7 +32,8 @@ internal sealed class SinkRun(
     private TopicPartition[] Readable => Array.FindAll(Checks.Active, partition => !Truncates.Holds(partition));
 
     public static async Task<ConnectorLag> MeasureAsync(
-        BrokerAdmin admin, CommonSettings common, ConnectorTask task, StateView offsets, CancellationToken ct)
+        BrokerAdmin admin, CommonSettings common, ConnectorTask task, StateView offsets, PendingRecords pending, TimeSpan linger,
+        CancellationToken ct)
     {
         var topics = await TopicsAsync(admin, common, ct);
         var partitions = PartitionsOf(topics, task);
@@ -49,7 +50,9 @@ internal sealed class SinkRun(
         var same = topics.Where(topic => offsets[SinkState.TopicIds[topic.Name]] == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
         var waits = partitions.Select(each => offsets[SinkState.BusyTargets[each]])
             .Concat(partitions.Select(each => offsets[SinkState.WaitingRows[each]]));
-        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm)
+        var ids = topics.ToDictionary(topic => topic.Name, topic => topic.Id);
+        var ranges = partitions.Select(each => new PendingRange(ids[each.Topic], each, NextOf(each).Value, ends[each].Offset.Value));
+        return new(await pending.CountAsync(ranges, linger, ct), "records", alarm)
         {
             Waiting = string.Join("; ", waits.OfType<string>().Distinct().Take(AlarmsMax)) is [_, ..] text ? text : null,
         };

@@ -198,6 +198,10 @@ internal sealed class ScanRun : IAsyncDisposable
     {
         if (!reportsLag) return _progress.TakeBatch();
         _reportedAt = Clock.GetTimestamp();
+
+        // While no table can be read, the copy falls behind: without a heartbeat the lag grows, until the connector counts as stalled.
+        var readsNothing = _scanners.Count > 0 && !_scanners.Keys.Any(_context.Admission.IsAdmitted);
+        if (readsNothing && _progress.Has(ScanHeartbeat.Entry)) return _progress.TakeBatch();
         var lag = _scanners.Values.Select(each => each.Lag).DefaultIfEmpty().Max();
         _progress[ScanHeartbeat.Entry] = new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)lag.TotalSeconds);
         return _progress.TakeBatch();
