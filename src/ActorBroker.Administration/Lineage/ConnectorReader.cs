@@ -6,7 +6,7 @@ using ActorBroker.Messages.Connectors;
 namespace ActorBroker.Administration.Lineage;
 
 /// <summary>Reads the connectors, links and tables of the lineage map. A sink's topics follow from its settings. A source's topics are
-/// those that the nodes have seen it write.</summary>
+/// those that the nodes have seen it write, and the one that it names.</summary>
 internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicDescription> topics)
 {
     private const string Incomplete = "Some connectors, links or tables could not be read, and are missing or incomplete.";
@@ -29,7 +29,13 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
                     _ => "Unknown",
                 };
                 var lag = status?.Lag is { Unit: "records" } records ? records.Amount : (long?)null;
-                var facts = new ConnectorFacts(workers, connector.Name, connector.Kind, state, lag) { Reads = ReadsOf(connector) };
+                var facts = new ConnectorFacts(workers, connector.Name, connector.Kind, state, lag)
+                {
+                    Error = status?.Error,
+                    Alarm = status?.Lag?.Alarm,
+                    Reads = ReadsOf(connector),
+                    Writes = TopicWrittenBy(connector),
+                };
                 if (connector.Kind == ConnectorFacts.LinkKind
                     && await reader.TryAsync(ct => catalog.ReadPositionsAsync(connector, ct: ct), Incomplete) is { } progress)
                 {
@@ -50,6 +56,11 @@ internal sealed class ConnectorReader(LineageReader reader, IReadOnlyList<TopicD
         .ToDictionary(each => each.Key, each => KnownLagOf(each.Value));
 
     private static long? KnownLagOf(TopicProgress topic) => topic is { Lag: > 0 } or { State: LinkState.Following } ? topic.Lag : null;
+
+    private static string? TopicWrittenBy(ConnectorDescription connector) =>
+        connector.Kind is "files" or "http-poll" && !connector.Settings.Keys.Any(name => name.StartsWith("route", StringComparison.Ordinal))
+            ? connector.Settings.GetValueOrDefault("topic")
+            : null;
 
     private List<string> ReadsOf(ConnectorDescription connector)
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Connectors;
 using ActorBroker.Messages.Delivery;
 using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
@@ -25,7 +26,9 @@ internal sealed class LineageBuilder
     {
         var schemas = new SchemaVersions(facts.Versions);
         (_facts, _map) = (facts, new MapDraft(schemas));
-        _entries = facts.Reports.Values.SelectMany(report => report.Entries).ToLookup(entry => (entry.Topic, (ClientRole)entry.Role));
+        _entries = facts.Reports.Values.SelectMany(report => report.Entries)
+            .Where(entry => entry is not { ClientId: ConnectorCatalog.LagClientId, Role: (sbyte)ClientRole.Consumer })
+            .ToLookup(entry => (entry.Topic, (ClientRole)entry.Role));
         foreach (var topic in facts.Topics.Where(topic => topic == selected || !IsInternal(topic)))
         {
             // The nodes' own clients write what arrives over HTTP, so it is counted twice.
@@ -104,7 +107,10 @@ internal sealed class LineageBuilder
         {
             Type = kind == VertexKind.Connector ? connector.Kind : null,
             State = connector.State,
+            Error = connector.Error,
+            Alarm = connector.Alarm,
         });
+        if (connector.Writes is { } named && _map.HasTopic(named)) _map.Write(id, named);
         foreach (var entry in written.Where(entry => _map.HasTopic(entry.Topic) && _taken.Add(entry)))
         {
             _map.Write(id, entry.Topic).Counted.Add(entry);
@@ -121,7 +127,10 @@ internal sealed class LineageBuilder
         {
             var (edge, reads) = (_map.Read(topic, id), Take(topic, ClientRole.Consumer, IsWorker));
             edge.Lag = connector.Reads.Count == 1 || connector.Lag == 0 ? connector.Lag : null;
-            edge.Counted.AddRange(sinks[topic] == 1 ? reads : []);
+
+            // A failing sink fetches the same records again and again, and delivers none.
+            var delivers = connector.State == nameof(ConnectorState.Running);
+            (delivers ? edge.Counted : edge.Checked).AddRange(sinks[topic] == 1 ? reads : []);
         }
     }
 

@@ -44,6 +44,13 @@ internal sealed record ConnectorFacts(string Workers, string Name, string Kind, 
 {
     public const string LinkKind = "link";
 
+    public string? Error { get; init; }
+
+    public string? Alarm { get; init; }
+
+    /// <summary>The topic that a source's settings name. The nodes see no write of one that is paused, failing or without input.</summary>
+    public string? Writes { get; init; }
+
     /// <summary>The topics of a sink or a table.</summary>
     public IReadOnlyList<string> Reads { get; init; } = [];
 

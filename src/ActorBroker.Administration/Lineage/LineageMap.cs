@@ -30,6 +30,12 @@ internal sealed record LineageVertex(
     [Description("The state of a group, topology, connector, link or table.")]
     public string? State { get; init; }
 
+    [Description("Why a connector, link or table is failing, or was when it was paused.")]
+    public string? Error { get; init; }
+
+    [Description("What needs attention at a connector, link or table, whatever its state.")]
+    public string? Alarm { get; init; }
+
     [Description("The first 10 client IDs of a group's or topology's members.")]
     public IReadOnlyList<string>? Clients { get; init; }
 

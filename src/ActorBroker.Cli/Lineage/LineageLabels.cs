@@ -1,5 +1,7 @@
 using System.Globalization;
+using ActorBroker.Administration;
 using ActorBroker.Administration.Lineage;
+using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Cli.Lineage;
 
@@ -22,6 +24,12 @@ internal static class LineageLabels
         ];
         return details.OfType<string>().ToList() is [_, ..] given ? $"{kind} {name} ({string.Join(", ", given)})" : $"{kind} {name}";
     }
+
+    public static string? StateOf(LineageVertex vertex) => ConnectorReports.WithAlarm(vertex.State, vertex.Alarm);
+
+    /// <summary>Whether it is a connector, link or table that is not simply running.</summary>
+    public static bool NeedsAttention(LineageVertex vertex) =>
+        vertex.Kind is VertexKind.Connector or VertexKind.Link or VertexKind.Table && StateOf(vertex) != nameof(ConnectorState.Running);
 
     /// <summary>For example <c>v2 (latest v3), key v1</c>. The subject is left out if it is the topic's own.</summary>
     /// <returns>Null if no record has named a schema, and the topic has no subject.</returns>

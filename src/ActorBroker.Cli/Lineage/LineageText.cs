@@ -42,9 +42,27 @@ internal sealed class LineageText(LineageMap map, Palette palette)
         return
         [
             .. topics.Contains(true) ? table.Lines(palette).Append("") : [],
+            .. Connectors(),
             .. unused.Count == 0 ? [] : (string[])[$"Without a known writer or reader: {Listed(unused, ReadersNamed)}."],
             topics.Count == 0 ? "There are no topics." : $"`{CommandLine.Name} lineage TOPIC` shows all that is upstream and downstream.",
         ];
+    }
+
+    /// <summary>Also those without a topic, which no other row has. Tables can be as many as topics, so healthy ones are left out.</summary>
+    private IEnumerable<string> Connectors()
+    {
+        var shown = map.Vertices.Where(each => each.Kind is VertexKind.Connector or VertexKind.Link || LineageLabels.NeedsAttention(each))
+            .ToList();
+        var table = new TextTable("CONNECTOR", "STATE");
+        shown.ForEach(vertex => table.Add(LineageLabels.Of(vertex), ColouredCell.State(LineageLabels.StateOf(vertex))));
+        return shown.Count == 0 ? [] : [.. table.Lines(palette), "", .. Problems()];
+    }
+
+    private List<string> Problems()
+    {
+        var lines = map.Vertices.SelectMany(vertex => new[] { vertex.Error, vertex.Alarm }.OfType<string>()
+            .Select(text => TextTable.Printable($"{LineageLabels.Of(vertex)}: {text}"))).ToList();
+        return lines.Count == 0 ? [] : [.. lines, ""];
     }
 
     private static string Listed(List<string> names, int max) =>
@@ -75,6 +93,7 @@ internal sealed class LineageText(LineageMap map, Palette palette)
             .. _outOf.Contains(topic.Id) ? Tree(topic, isUpstream: false) : ["No reader is known."],
             "",
             .. samples.Count == 0 ? [] : samples.Select(TextTable.Printable).Append(""),
+            .. Problems(),
             .. Impact(topic),
         ];
     }
@@ -112,7 +131,7 @@ internal sealed class LineageText(LineageMap map, Palette palette)
             var indent = new string(' ', 2 * Math.Min(depth - 1, IndentMax)) + (depth > IndentMax + 1 ? $"{depth}: " : "");
             table.Add(
                 $"{indent}{LineageLabels.Of(vertex)}{(edge.Reason is null ? "" : $" [{edge.Reason}]")}{note}",
-                ColouredCell.State(vertex.State), LineageLabels.Rate(edge.Rate), edge.Unread ?? edge.Lag,
+                ColouredCell.State(LineageLabels.StateOf(vertex)), LineageLabels.Rate(edge.Rate), edge.Unread ?? edge.Lag,
                 LineageLabels.Of(edge.Schemas, _vertices[edge.To]), ViolationsOf([edge]),
                 edge.IdleSeconds is { } idle ? $"{LineageLabels.Duration(idle)} ago" : null);
             path.Add(vertex.Id);

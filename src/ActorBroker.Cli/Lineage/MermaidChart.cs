@@ -16,7 +16,8 @@ internal static class MermaidChart
         yield return "flowchart LR";
         foreach (var (id, vertex) in vertices.Values)
         {
-            var label = Quoted(LineageLabels.Of(vertex));
+            var state = LineageLabels.NeedsAttention(vertex) ? $", {LineageLabels.StateOf(vertex)}" : "";
+            var label = Quoted(LineageLabels.Of(vertex) + state);
             yield return vertex.Kind switch
             {
                 VertexKind.Topic => $"  {id}([{label}])",
