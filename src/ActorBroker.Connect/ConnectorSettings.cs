@@ -108,6 +108,8 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         _secrets.OrderByDescending(secret => secret.Length)
             .Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
 
+    internal IReadOnlySet<string> Retired => _retired;
+
     /// <summary>Ignores settings that stored connectors have, because what they asked for is now always done.</summary>
     internal void Retire(params string[] names) => _retired.UnionWith(names);
 
@@ -115,9 +117,13 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     {
         if (given.Keys.Except(_retired).FirstOrDefault(name => !_known.Contains(name)) is { } unknown)
         {
-            throw new ConnectorException($"the setting {unknown} is unknown: there are {string.Join(", ", _known)}");
+            throw new ConnectorException(UnknownText(unknown, _known));
         }
     }
+
+    internal static string UnknownText(string name, IEnumerable<string> known) => $"the setting {name} is unknown: "
+        + (NameSuggestions.Correct(name, known) is { } meant ? $"did you mean {meant}?"
+            : $"there are {string.Join(", ", known.Order(StringComparer.Ordinal))}");
 
     private static string ResolveWithin(IReadOnlyList<string> folders, string path, string setting)
     {

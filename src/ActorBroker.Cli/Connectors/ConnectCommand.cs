@@ -10,7 +10,7 @@ internal static class ConnectCommand
 {
     public static Command Create(CliIo io)
     {
-        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorAdmin.Group };
+        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorAdmin.Group, ConnectorAdmin.Yes };
         Command[] all =
         [
             .. ConnectCreateCommand.All(io),
@@ -51,6 +51,7 @@ internal static class ConnectCommand
         {
             var admin = await ConnectorAdmin.OpenAsync(context);
             var connector = await admin.FindAsync(context.Get(name));
+            await admin.ConfirmDeletionAsync(connector, context.Get(force));
             await (context.Get(force) ? admin.Catalog.ForgetAsync(connector, context.Cancellation) : admin.DeleteAsync(connector));
             context.Report($"connector {connector.Name} is deleted", new() { ["connector"] = connector.Name, ["deleted"] = true });
         });

@@ -1,3 +1,5 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Connect;
@@ -12,8 +14,12 @@ namespace ActorBroker.Node.Tests.Documentation;
 
 /// <summary>Constructs each kind of connector, observes which settings it reads, and renders them with their descriptions.</summary>
 /// <param name="rules">By kind and name.</param>
-internal sealed class ConnectorSettingsReference(ConnectorSection[] sections, Dictionary<string, Dictionary<string, SettingRule>> rules)
+/// <param name="retired">By kind.</param>
+internal sealed class ConnectorSettingsReference(
+    ConnectorSection[] sections, Dictionary<string, Dictionary<string, SettingRule>> rules, Dictionary<string, string[]> retired)
 {
+    public const string DefinitionsFile = "src/ActorBroker.Connect/Generated/connector-settings.json";
+
     /// <summary>A connector applies the default of a free text after the read, where no observer sees it.</summary>
     private static readonly ILookup<string, string> TextDefaults = Repository.Sources.Where(file => file.IsIn("src/ActorBroker.Connect/"))
         .SelectMany(file => Regex.Matches(file.Text, """OptionalText\("([^"]+)"\) \?\? "([^"]+)["]"""))
@@ -38,25 +44,34 @@ internal sealed class ConnectorSettingsReference(ConnectorSection[] sections, Di
         using var system = ActorSystem.Create("reference", $"""actorbroker.client.contact-points = ["{node.Bootstrap}"]""");
         var (options, sections) = (new ConnectOptions { Folders = [folder.Path] }, ConnectorSection.ReadAll());
         Dictionary<string, Dictionary<string, SettingRule>> rules = [];
+        Dictionary<string, string[]> retired = [];
 
         // Only `connect verify` creates a job of that kind.
         foreach (var kind in options.Kinds.Keys.Where(kind => kind != VerifyJob.Kind))
         {
             var samples = sections.FirstOrDefault(section => section.Title == kind)?.Samples ?? [];
             Assert.True(samples.Length > 0, $"{ConnectorSection.File} needs a section for {kind}, with sample settings.");
-            var reads = await Task.WhenAll(samples.Select(sample => ObserveAsync(kind, sample, options, BrokerClient.Get(system))));
+            var observed = await Task.WhenAll(samples.Select(sample => ObserveAsync(kind, sample, options, BrokerClient.Get(system))));
+            var reads = Array.ConvertAll(observed, each => each.Reads);
+            retired[kind] = [.. observed.SelectMany(each => each.Retired).Distinct().Order(StringComparer.Ordinal)];
             rules[kind] = reads.SelectMany(ofSample => ofSample).GroupBy(rule => rule.Name)
                 .ToDictionary(ofName => ofName.Key, ofName => Merge(ofName) with { IsRequired = IsAlwaysRequired(ofName.Key) });
 
             bool IsAlwaysRequired(string name) => reads.All(ofSample => ofSample.Any(rule => rule.Name == name && rule.IsRequired));
         }
 
-        return new(sections, rules);
+        return new(sections, rules, retired);
     }
 
     public string Render() => string.Concat(sections.Select(Render));
 
-    private static async Task<List<SettingRule>> ObserveAsync(string kind, string sample, ConnectOptions options, BrokerClient client)
+    /// <summary>The resource of <see cref="SettingDefinitions"/>.</summary>
+    public string RenderDefinitions() => JsonSerializer.Serialize(
+        Array.ConvertAll(sections, Define),
+        new JsonSerializerOptions(SettingsJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }) + "\n";
+
+    private static async Task<(List<SettingRule> Reads, IReadOnlySet<string> Retired)> ObserveAsync(
+        string kind, string sample, ConnectOptions options, BrokerClient client)
     {
         // Some drivers connect as soon as they are constructed.
         var given = sample.Replace("PORT", $"{FreePorts.Take()}", StringComparison.Ordinal).Split(' ')
@@ -68,7 +83,7 @@ internal sealed class ConnectorSettingsReference(ConnectorSection[] sections, Di
         // A link refuses the common settings.
         if (connector is not LinkSource) _ = new CommonSettings(settings, kind, connector is SinkConnector);
         settings.RefuseUnknown();
-        return reads;
+        return (reads, settings.Retired);
     }
 
     /// <summary>A setting that is read with different defaults has none to show: its description explains it.</summary>
@@ -81,40 +96,54 @@ internal sealed class ConnectorSettingsReference(ConnectorSection[] sections, Di
 
     private IEnumerable<ConnectorSection> SectionsOf(string kind) => sections.Where(section => section.Kinds.Contains(kind));
 
+    private SettingSection Define(ConnectorSection section) => new(
+        section.Title, section.Kinds, string.Join('\n', section.Introduction),
+        [.. section.Settings.Select(setting => Define(section, setting.Name, setting.Description))],
+        section.IsShared || retired[section.Title] is [] ? null : retired[section.Title]);
+
+    /// <summary>Kinds can share a definition only if they read the setting alike.</summary>
+    private SettingDefinition Define(ConnectorSection section, string name, string description) =>
+        Assert.Single(section.Kinds.Select(kind => Define(rules[kind][name], description)).DistinctBy(Row));
+
+    /// <summary>A default below the range stands for an absent value.</summary>
+    private static SettingDefinition Define(SettingRule rule, string description) => new(
+        rule.Name, description, rule.IsRequired, rule.IsList,
+        Default: rule.IsRequired || rule.Default is null || rule.Range?.Min.CompareTo(rule.Default) > 0 ? null : TextOf(rule.Default),
+        Choices: rule.Choices is [] ? null : rule.Choices,
+        Min: rule.Range is (var min, _) ? TextOf(min) : null,
+        Max: rule.Range is (_, not (int.MaxValue or long.MaxValue) and var max) ? TextOf(max) : null);
+
+    private static string TextOf(object value) => value switch
+    {
+        bool isOn => isOn ? "on" : "off",
+        long bytes => Quantity.OfBytes(bytes),
+        TimeSpan time => Quantity.OfMilliseconds((long)time.TotalMilliseconds),
+        _ => $"{value}",
+    };
+
     private string Render(ConnectorSection section)
     {
         var shared = SectionsOf(section.Title).Where(each => each.IsShared).Select(each => each.Title);
         var related = section.IsShared
             ? $"These settings apply to {Links(section.Kinds)}."
             : $"It also takes the settings under {Links(shared)}.";
-        var rows = string.Concat(section.Settings.Select(setting => Row(section, setting.Name, setting.Description)));
+        var rows = string.Concat(Define(section).Settings.Select(Row));
         return $"\n## {section.Title}\n\n{string.Join('\n', section.Introduction.Append(related))}\n"
             + (rows.Length == 0 ? "" : $"\n| Setting | Default | Values | Description |\n| --- | --- | --- | --- |\n{rows}");
     }
 
-    /// <summary>Kinds can share a row only if they read the setting alike.</summary>
-    private string Row(ConnectorSection section, string name, string description) => Assert.Single(section.Kinds
-        .Select(kind => $"| `{name}` | {DefaultOf(rules[kind][name])} | {ValuesOf(rules[kind][name])} | {description} |\n").Distinct());
+    private static string Row(SettingDefinition setting)
+    {
+        var byDefault = setting.IsRequired ? "required" : setting.Default is null ? "" : $"`{setting.Default}`";
+        var values = setting switch
+        {
+            { Min: { } min, Max: { } max } => $"`{min}` to `{max}`",
+            { Min: { } min } => $"`{min}` or more",
+            _ => setting.IsList ? "a list" : string.Join(", ", (setting.Choices ?? []).Select(choice => $"`{choice}`")),
+        };
+        return $"| `{setting.Name}` | {byDefault} | {values} | {setting.Description} |\n";
+    }
 
     private static string Links(IEnumerable<string> titles) =>
         string.Join(", ", titles.Select(title => $"[{title}](#{Markdown.Anchors($"# {title}").Single()})"));
-
-    /// <summary>A default below the range stands for an absent value.</summary>
-    private static string DefaultOf(SettingRule rule) =>
-        rule.IsRequired ? "required" : rule.Default is null || rule.Range?.Min.CompareTo(rule.Default) > 0 ? "" : Code(rule.Default);
-
-    private static string ValuesOf(SettingRule rule) => rule.Range switch
-    {
-        (var min, int.MaxValue or long.MaxValue) => $"{Code(min)} or more",
-        var (min, max) => $"{Code(min)} to {Code(max)}",
-        null => rule.IsList ? "a list" : string.Join(", ", rule.Choices.Select(Code)),
-    };
-
-    private static string Code(object value) => value switch
-    {
-        bool isOn => isOn ? "`on`" : "`off`",
-        long bytes => $"`{Quantity.OfBytes(bytes)}`",
-        TimeSpan time => $"`{Quantity.OfMilliseconds((long)time.TotalMilliseconds)}`",
-        _ => $"`{value}`",
-    };
 }

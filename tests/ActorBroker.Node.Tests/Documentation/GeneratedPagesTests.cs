@@ -31,6 +31,7 @@ public sealed class GeneratedPagesTests
         Assert.True(!reference.Mismatches.Any(), $"{ConnectorSection.File}:\n{string.Join('\n', reference.Mismatches)}");
         Assert.All(reference.Descriptions, description => Assert.InRange(Markdown.WordCount(description), 1, CellWordsMax));
         AssertCurrent("docs/reference/connector-settings.md", reference.Render());
+        AssertContent(ConnectorSettingsReference.DefinitionsFile, reference.RenderDefinitions());
     }
 
     [Fact]

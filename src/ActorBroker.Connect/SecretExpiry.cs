@@ -1,9 +1,8 @@
 using System.Globalization;
-using ActorBroker.Cli.Commands;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 
-namespace ActorBroker.Cli.Connectors;
+namespace ActorBroker.Connect;
 
 /// <summary>Limits how long a literal secret, which an earlier release has stored, outlives the description that held it.</summary>
 /// <remarks>Without a deadline, a topic with so few records is compacted after a week.</remarks>
@@ -14,10 +13,11 @@ internal static class SecretExpiry
 
     /// <summary>Gives the topic a deadline for compaction, unless it has an earlier one.</summary>
     /// <param name="stored">The description that is about to be replaced.</param>
-    public static async Task ArrangeAsync(CommandContext context, ConnectorCatalog catalog, ConnectorDescription stored)
+    public static async Task ArrangeAsync(
+        BrokerAdmin admin, ConnectorCatalog catalog, ConnectorDescription stored, Action<string> warn, CancellationToken ct)
     {
         if (!stored.Settings.Any(LiteralSecrets.IsIn)) return;
-        var (admin, descriptions, ct) = (context.Admin, catalog.Descriptions, context.Cancellation);
+        var descriptions = catalog.Descriptions;
         try
         {
             var current = (await admin.DescribeConfigsAsync(descriptions.Name, ct: ct)).FirstOrDefault(each => each.Name == Setting)?.Value;
@@ -28,7 +28,7 @@ internal static class SecretExpiry
         }
         catch (BrokerException refused)
         {
-            context.Io.Error.WriteLine($"warning: the old secret of {stored.Name} stays in {descriptions.Name} for up to a week after its "
+            warn($"the old secret of {stored.Name} stays in {descriptions.Name} for up to a week after its "
                 + $"removal, because {Setting} could not be set ({refused.Message})");
         }
     }
