@@ -23,7 +23,7 @@ internal sealed record ConnectorView(
     [property: Description("Missing: no worker has recently reported its current state.")] ConnectorStatus? Status,
     bool MayControl);
 
-/// <summary>Connectors, with the status that their workers report. Settings are never shown, because they may hold secrets.</summary>
+/// <summary>Connectors, with the status that their workers report. Their settings are in <see cref="ConnectorEditsApi"/>.</summary>
 internal static class ConnectorsApi
 {
     public static IEnumerable<string> WorkerGroups(ApiCall call) => ConnectorReports.WorkerGroups(call.Image.Topics.Keys);

@@ -1,5 +1,6 @@
 // The lineage map, drawn from left to right in the direction of the records.
 import { href, path } from './api.js';
+import { conditionOfVertex } from './connector-state.js';
 import { h, svg, visible } from './dom.js';
 import { compact, rate, shortenMiddle } from './format.js';
 import { box, layOut } from './lineage-layout.js';
@@ -23,8 +24,12 @@ function widthOf(text, font) {
   return text ? ruler.measureText(text).width : 0;
 }
 
-function labelOf(edge) {
-  const above = edge.rate > 0 && slowRate(edge.rate);
+/** The condition of a connector at one of the edge's ends, unless it is healthy. */
+const troubleOf = (...ends) => ends.map(conditionOfVertex).find(condition => condition && condition.tone !== 'ok');
+
+function labelOf(edge, trouble) {
+  // The rate covers the last minute, so it outlasts a connector that has stopped.
+  const above = edge.rate > 0 && (!trouble || trouble.text.startsWith('running')) && slowRate(edge.rate);
   const lag = edge.unread ?? edge.lag;
   const below = edge.violations ? `${compact(edge.violations.records)} invalid` : lag > 0 && `lag ${compact(lag)}`;
 
@@ -35,18 +40,20 @@ function labelOf(edge) {
 /** producers: those of the same application, which share the vertex's box. */
 function nodeOf(vertex, producers, captionOf) {
   const name = shortenMiddle(visible(vertex.name || '(no name)'), nameLengthMax);
-  const caption = shortenMiddle(visible(captionOf(vertex) + (producers.length ? ' + producer' : '')), captionLengthMax);
-  const title = [vertex, ...producers].map(each => `${each.name}\n${captionOf(each)}`).join('\n\n');
-  return { vertex, name, caption, title, height: box.height, width: 24 + Math.ceil(Math.max(48, widthOf(name, '500 13px'), widthOf(caption, '11px'))) };
+  const condition = conditionOfVertex(vertex);
+  const caption = condition ? `${shortenMiddle(visible(vertex.type ?? vertex.kind), 14)} · ${condition.text}`
+    : shortenMiddle(visible(captionOf(vertex) + (producers.length ? ' + producer' : '')), captionLengthMax);
+  const title = [vertex, ...producers].map(each => [each.name, captionOf(each), each.error, each.alarm].filter(Boolean).join('\n')).join('\n\n');
+  return { vertex, name, caption, title, condition, height: box.height, width: 24 + Math.ceil(Math.max(48, widthOf(name, '500 13px'), widthOf(caption, '11px'))) };
 }
 
-function linkView({ edge, stretches, y1, y2, isBack }) {
+function linkView({ edge, trouble, stretches, y1, y2, isBack }) {
   const [x1, x2] = [stretches[0].left, stretches.at(-1).right];
   const bend = (xa, ya, xb, yb) => `H${xa}C${(xa + xb) / 2} ${ya} ${(xa + xb) / 2} ${yb} ${xb} ${yb}`;
   const curves = stretches.map(({ left, start, end, right, from, y, to }) => bend(left + (isBack ? 7 : 0), from, start, y) + bend(end, y, right - 7, to));
   const [tipX, tipY, back] = isBack ? [x1, y1, 8] : [x2, y2, -8];
   return {
-    line: svg('g.edge', { class: edge.violations ? 'invalid' : edge.rate > 0 ? 'busy' : edge.reason && 'inferred' },
+    line: svg('g.edge', { class: edge.violations ? 'invalid' : trouble ? `troubled ${trouble.tone ?? ''}` : edge.rate > 0 ? 'busy' : edge.reason && 'inferred' },
       edge.reason && svg('title', edge.reason),
       svg('path', { d: `M${x1} ${y1}${curves.join('')}H${x2}` }),
       svg('polygon', { points: `${tipX + back},${tipY - 4} ${tipX + back},${tipY + 4} ${tipX},${tipY}` })),
@@ -57,7 +64,7 @@ function linkView({ edge, stretches, y1, y2, isBack }) {
   };
 }
 
-function nodeView({ vertex, name, caption, title, x, y, width, height }) {
+function nodeView({ vertex, name, caption, title, condition, x, y, width, height }) {
   const isTopic = vertex.kind === 'topic';
   const line = (tag, text, offset) => svg(tag, { x: x + width / 2, y: y + offset, 'text-anchor': 'middle' }, text);
   const content = [
@@ -68,7 +75,7 @@ function nodeView({ vertex, name, caption, title, x, y, width, height }) {
   ];
   return isTopic
     ? svg('a.topic', { href: href(path`lineage/${vertex.name}`), class: vertex.upstream === 0 && 'selected' }, content)
-    : svg('g.part', { class: vertex.kind === 'more' && 'more' }, content);
+    : svg('g.part', { class: vertex.kind === 'more' ? 'more' : troubleOf(vertex) && `troubled ${condition.tone ?? ''}` }, content);
 }
 
 /** Splits a map into the parts that no edge connects, the largest first, so that each is drawn by itself. */
@@ -91,7 +98,9 @@ export function lineageGraph(view, vertices, edges, captionOf) {
   const nodes = new Map(vertices.filter(({ id }) => !readers.has(id))
     .map(vertex => [vertex.id, nodeOf(vertex, vertices.filter(({ id }) => readers.get(id) === vertex.id), captionOf)]));
   const allLinks = edges.filter(edge => !readers.has(edge.to))
-    .map(edge => ({ edge, label: labelOf(edge), from: nodes.get(readers.get(edge.from) ?? edge.from), to: nodes.get(edge.to) }));
+    .map(edge => ({ edge, from: nodes.get(readers.get(edge.from) ?? edge.from), to: nodes.get(edge.to) }))
+    .map(link => ({ ...link, trouble: troubleOf(link.from.vertex, link.to.vertex) }))
+    .map(link => ({ ...link, label: labelOf(link.edge, link.trouble) }));
   const parts = partsOf([...nodes.values()], allLinks).map(([own, links]) => ({ own, ...layOut(own, links), views: links.map(linkView) }));
 
   const scale = (document.querySelector('main').clientWidth - margins) / Math.max(...parts.map(part => part.width));

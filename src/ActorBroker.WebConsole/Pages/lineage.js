@@ -1,5 +1,6 @@
 // Who writes and reads which topics: the whole map, and what is upstream and downstream of one topic.
 import { get, href, path } from './api.js';
+import { badgeOf, conditionOfVertex } from './connector-state.js';
 import { h } from './dom.js';
 import { count, duration, none, number, shorten } from './format.js';
 import { lineageGraph, slowRate } from './lineage-graph.js';
@@ -101,12 +102,17 @@ function overview(view, map) {
   // The order must not follow the rates, or rows would jump at each refresh.
   const rank = ({ writes, reads }) => violationsOf(writes) ? 0 : writes.length + reads.length ? 1 : 2;
   const page = pageOf(view, rows.sort((a, b) => rank(a) - rank(b)));
-  const shown = new Set(rows.filter(row => rank(row) < 2).flatMap(({ topic, writers, readers }) => [topic, ...writers, ...readers]));
+  const connected = new Set(rows.filter(row => rank(row) < 2).flatMap(({ topic, writers, readers }) => [topic, ...writers, ...readers]));
+
+  // A connector may have no topic yet, for example because its file is missing.
+  const connectors = map.vertices.filter(vertex => conditionOfVertex(vertex) && (connected.has(vertex) || matches(view, vertex)));
+  const shown = new Set([...connected, ...connectors]);
   const edges = map.edges.filter(edge => shown.has(map.vertex(edge.from)) && shown.has(map.vertex(edge.to)));
   return [
     warningsOf(map),
     h('div', shown.size > drawnMax ? muted(`The map of ${count(rows.length, 'topic')} is too large to draw. Filter it, or select a topic.`)
       : shown.size > 0 && card(null, lineageGraph(view, map.vertices.filter(vertex => shown.has(vertex)), edges, captionOf))),
+    h('div', troubledOf(connectors)),
     card(null, !page.total ? empty(view.query.filter ? 'No matching topics.' : 'No topics yet.') : table('Topics', [
       { title: 'Topic', style: 'quarter', cell: ({ topic }) => linkTo(topic) },
       { title: 'Writers', style: 'quarter wide', cell: ({ writers }) => namesOf(writers) },
@@ -118,6 +124,16 @@ function overview(view, map) {
     ], page.items), pager(view, page)),
     footnoteOf(map),
   ];
+}
+
+const problemsOf = ({ error, alarm }) => [error, alarm].map(text => text && h('small.below', shorten(text, 500)));
+
+/** The connectors that are not simply running. A map that is too large to draw would otherwise hide them. */
+function troubledOf(connectors) {
+  const troubled = connectors.filter(vertex => conditionOfVertex(vertex).tone !== 'ok');
+  return troubled.length > 0 && card('Connectors to check', table('Connectors to check', [
+    { title: 'Connector and state', cell: vertex => [linkTo(vertex), ' ', badgeOf(conditionOfVertex(vertex)), problemsOf(vertex)] },
+  ], troubled.slice(0, pageSize)), troubled.length > pageSize && h('div.pager', muted(`and ${number(troubled.length - pageSize)} more`)));
 }
 
 /** Of a large map, the drawing has the nearest and busiest vertices, and one box for the rest of each column. */
@@ -207,8 +223,10 @@ const columnsOf = (map, side, relation) => [
     style: 'third',
     cell: ({ vertex, edge: { violations } }) => [
       linkTo(vertex),
+      conditionOfVertex(vertex) && [' ', badgeOf(conditionOfVertex(vertex))],
       vertex.upstream != null && vertex.downstream != null && [' ', badge('in a cycle')],
-      h('small.below', [captionOf(vertex), vertex.state?.toLowerCase(), vertex.clients && shorten(vertex.clients.join(', '), 120)].filter(Boolean).join(' · ')),
+      h('small.below', [captionOf(vertex), !conditionOfVertex(vertex) && vertex.state?.toLowerCase(), vertex.clients && shorten(vertex.clients.join(', '), 120)].filter(Boolean).join(' · ')),
+      problemsOf(vertex),
       violations && h('small.below', `Latest violation ${ago(violations.idleSeconds)}`, violations.sample && `: ${violations.sample}`),
     ],
   },
