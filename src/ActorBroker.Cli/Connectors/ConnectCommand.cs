@@ -10,7 +10,7 @@ internal static class ConnectCommand
 {
     public static Command Create(CliIo io)
     {
-        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorAdmin.Group, ConnectorAdmin.Yes };
+        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorAdmin.Group };
         Command[] all =
         [
             .. ConnectCreateCommand.All(io),
@@ -25,6 +25,7 @@ internal static class ConnectCommand
             ConnectVerifyCommand.Create(io),
         ];
         Array.ForEach(all, command.Add);
+        foreach (var changing in all.Where(each => each.Name is not ("status" or "verify"))) changing.Add(Confirmation.Yes);
         return command;
     }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
@@ -21,22 +20,12 @@ internal sealed class ConnectorAdmin(CommandContext context, BrokerClient client
     public static readonly Option<string[]> Set = OptionFactory.Many(
         "--set", "A connector setting; an empty value removes it.", "NAME=VALUE");
 
-    public static readonly Option<bool> Yes = new("--yes")
-    {
-        Description = "In a terminal, skip the confirmation of a change that destroys or repeats data.",
-        Recursive = true,
-    };
-
     private readonly ChangeEffects _effects = new(context.Admin, catalog, context.Cancellation);
     private readonly ConnectorEditor _editor = new(
         client, catalog, context.Io.Clock, context.Admin.Options.RequestTimeout, text => context.Io.Error.WriteLine($"warning: {text}"),
         context.Cancellation);
 
     public ConnectorCatalog Catalog => catalog;
-
-    /// <summary>Scripts cannot answer. Commands outside <c>connect</c> have their own options for what destroys data.</summary>
-    private bool Asks => context.Io.IsInputTerminal && !context.Get(Yes)
-        && context.Parsed.CommandResult.Parent is CommandResult parent && parent.Command.Options.Contains(Yes);
 
     public static async Task<ConnectorAdmin> OpenAsync(CommandContext context)
     {
@@ -65,22 +54,19 @@ internal sealed class ConnectorAdmin(CommandContext context, BrokerClient client
         OrFailAsync(async () =>
         {
             var changed = WithSettings(connector);
-            if (Asks)
+            await ConfirmAsync(changed, async () =>
             {
                 var old = await FindAsync(changed.Name);
                 ConnectorEditor.Check(changed, old);
-                await ConfirmAsync(changed, await _effects.OfChangeAsync(old, changed));
-            }
-
+                return await _effects.OfChangeAsync(old, changed);
+            });
             return await ReportAsync(await _editor.ChangeAsync(changed, accepted));
         });
 
     public Task<Dictionary<Loss, string>> LossesAsync(ConnectorDescription connector) => _editor.LossesAsync(connector);
 
-    public async Task ConfirmDeletionAsync(ConnectorDescription connector, bool isForced)
-    {
-        if (Asks) await ConfirmAsync(connector, await _effects.OfDeletionAsync(connector, isForced));
-    }
+    public Task ConfirmDeletionAsync(ConnectorDescription connector, bool isForced) =>
+        ConfirmAsync(connector, () => _effects.OfDeletionAsync(connector, isForced));
 
     public Task DeleteAsync(ConnectorDescription connector) => OrFailAsync(async () =>
     {
@@ -107,17 +93,10 @@ internal sealed class ConnectorAdmin(CommandContext context, BrokerClient client
     private ConnectorDescription WithSettings(ConnectorDescription connector) =>
         ConnectorEditor.WithSettings(connector, OptionFactory.Pairs(Set.Name, context.Get(Set)));
 
-    private async Task ConfirmAsync(ConnectorDescription connector, List<string> effects)
-    {
-        if (effects is []) return;
-        await context.Io.Error.WriteAsync($"{connector}: {string.Join(' ', effects)} Type yes to continue: ");
-        await context.Io.Error.FlushAsync(context.Cancellation);
-        using var input = new StreamReader(context.Io.Input, leaveOpen: true);
-        if ((await input.ReadLineAsync(context.Cancellation).AsTask().WaitAsync(context.Cancellation))?.Trim() != "yes")
-        {
-            throw new CliException($"connector {connector.Name} is left as it was (--yes skips the confirmation)");
-        }
-    }
+    /// <summary>A command without the option, such as <c>migrate start</c>, has its own for what destroys data.</summary>
+    private Task ConfirmAsync(ConnectorDescription connector, Func<Task<List<string>>> describe) =>
+        !context.Parsed.CommandResult.Command.Options.Contains(Confirmation.Yes) ? Task.CompletedTask : context.ConfirmOnTerminalAsync(
+            async () => await describe() is [_, ..] effects ? $"{connector}: {string.Join(' ', effects)}" : null);
 
     private async Task<ConnectorDescription> ReportAsync((ConnectorDescription Stored, ConnectorStatus Status) result)
     {

@@ -48,7 +48,7 @@ internal sealed class LineageText(LineageMap map, Palette palette)
         ];
     }
 
-    /// <summary>Also those without a topic, which no other row has. Tables can be as many as topics, so healthy ones are left out.</summary>
+    /// <summary>Also those without a topic, which no other row has. Healthy tables, which can be many, are left out.</summary>
     private IEnumerable<string> Connectors()
     {
         var shown = map.Vertices.Where(each => each.Kind is VertexKind.Connector or VertexKind.Link || LineageLabels.NeedsAttention(each))

@@ -97,7 +97,7 @@ public sealed class OperatorViewTests
         async Task<CliRun> AnswerAsync(string answer)
         {
             using var io = new CliIo(
-                new MemoryStream(Encoding.UTF8.GetBytes($"{answer}\n")), Stream.Null, new StringWriter(), IsInteractive: false,
+                new MemoryStream(Encoding.UTF8.GetBytes($"{answer}\n")), Stream.Null, new StringWriter(), IsInteractive: true,
                 TimeProvider.System, IsInputTerminal: true);
             string[] words = ["connect", .. command.Split(' '), "-b", harness.Node.Bootstrap, "--timeout", "90"];
             return new(await CommandLine.RunAsync(words, io, CancellationToken.None), [], $"{io.Error}");

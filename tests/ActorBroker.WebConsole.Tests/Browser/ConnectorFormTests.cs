@@ -149,8 +149,11 @@ public sealed class ConnectorFormTests(ConsoleFixture fixture)
         Assert.Contains("never delivers up to 1 record", $"{await cluster.Api.GetAsync("connectors/main/copy/deletion")}");
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Api.TryAsync("DELETE", "connectors/main/copy?revision=earlier")).Status);
 
-        async Task<string[]> EffectsAsync(object change) => [.. (await cluster.Api.SendAsync("POST", "connectors/main/copy/plan", change))[0]
-            ["effects"]!.AsArray().Select(each => $"{each}")];
+        async Task<string[]> EffectsAsync(object change)
+        {
+            var plan = (await cluster.Api.SendAsync("POST", "connectors/main/copy/plan", change))[0];
+            return [.. plan["effects"]!.AsArray().Select(each => $"{each}")];
+        }
     }
 
     [SkippableFact]
