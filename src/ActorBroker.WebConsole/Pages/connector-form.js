@@ -27,7 +27,7 @@ async function awaitWorker(status, request) {
   }
 }
 
-const statusLine = () => h('div.connector-wait', { role: 'status' });
+const statusLine = () => h('div.muted', { role: 'status' });
 
 export function createConnector(view, workers, sections) {
   // `migrate start` creates links, after its own checks.
@@ -48,8 +48,10 @@ export function createConnector(view, workers, sections) {
     verb: 'Create',
     style: 'large',
     content: [
-      row(field('Kind', kind), field('Name', input('name', namePattern)), field('Group of workers', input('workers', { ...namePattern, value: workers }))),
-      ownKind, settings, secretsHint(), status,
+      h('div.stack.connector-fields',
+        row(field('Kind', kind), field('Name', input('name', namePattern)), field('Group of workers', input('workers', { ...namePattern, value: workers }))),
+        ownKind, settings, secretsHint()),
+      status,
     ],
     act: values => awaitWorker(status,
       send('POST', path`connectors/${values.workers}`, { name: values.name, kind: values.ownKind ?? values.kind, settings: fields.changes() })),
@@ -66,7 +68,7 @@ export const editConnector = (view, { workers, name }) => opening(view, `Edit ${
     title: `Edit ${name}`,
     verb: 'Save',
     style: 'large',
-    content: [fields.element, check('Reset the offsets, so that everything is delivered again', { name: 'reset' }), secretsHint(), status],
+    content: [h('div.stack.connector-fields', fields.element, check('Reset the offsets, so that everything is delivered again', { name: 'reset' }), secretsHint()), status],
     async review(values) {
       // A pause, or the rollback of the last attempt, makes a new revision of the same settings, which is no conflict.
       const latest = await get(route, {}, view.signal);
