@@ -28,13 +28,17 @@ internal static class HealthApi
         var sample = call.Caller.RateLimitedUser is null ? null : await call.SampleAsync();
         var checks = findings.Where(each => sample is null || MaySee(call, sample, each)).OrderBy(each => each.Severity)
             .ToLookup(each => each.Check);
+
+        // Without it, a pasted command would go to a node on the operator's own machine.
+        string[] options = ["--bootstrap", call.Services.Host.Node.Advertised[0].ToString()];
+        var shown = checks.SelectMany(check => check.Take(PerCheckMax)).Select(each => ViewOf(each.WithOptions(options), options));
         return new(
-            [.. checks.SelectMany(check => check.Take(PerCheckMax)).Select(ViewOf).OrderBy(each => each.Severity)],
+            [.. shown.OrderBy(each => each.Severity)],
             checks.ToDictionary(check => check.Key, check => check.Count()));
     }
 
-    private static FindingView ViewOf(Finding finding) =>
-        new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine([]),
+    private static FindingView ViewOf(Finding finding, string[] options) =>
+        new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine(options),
             finding.Definition.Meaning);
 
     /// <summary>Whether the caller may see a finding, which was made with the node's permissions. A subject is only a name, so if both a

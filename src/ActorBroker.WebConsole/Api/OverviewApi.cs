@@ -132,7 +132,8 @@ internal static class OverviewApi
 
         if (node.Disk is { IsFull: true })
         {
-            yield return Fault.Of(StorageDefinitions.DiskFull, Severity.Error, $"The disk of node {node.Id} is full: producers are refused.");
+            yield return Fault.Of(
+                StorageDefinitions.DiskFull, Severity.Error, $"The disk of node {node.Id} is full: producers are refused.");
         }
         else if (node.Disk is { } disk && disk.FreeBytes < disk.Bytes * DiskFreeShareMin)
         {

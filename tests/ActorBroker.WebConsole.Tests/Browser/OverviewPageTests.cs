@@ -116,7 +116,8 @@ public sealed class OverviewPageTests(ConsoleFixture fixture)
         await cluster.Admin.DeleteTopicAsync("deleted");
         await cluster.Nodes[2].StopAsync();
 
-        await Expect(FaultOf("Node 3 is offline.")).ToContainTextAsync("actorbroker cluster decommission 3 --wait");
+        await Expect(FaultOf("Node 3 is offline.")).ToContainTextAsync(
+            $"actorbroker cluster decommission 3 --wait --bootstrap {cluster.Nodes[0].Bootstrap}");
         await Expect(FaultOf("no leader serves")).ToContainTextAsync("actorbroker topics describe lost");
         await Expect(FaultOf("are under-replicated")).ToContainTextAsync("start it");
         await tab.InspectAsync("overview-remedies");
