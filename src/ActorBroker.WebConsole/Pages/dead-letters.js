@@ -6,7 +6,7 @@ import { check } from './forms.js';
 import { isEditable, preview } from './payload.js';
 import { contentOf, showByAddress } from './record.js';
 import { replayAll, replayOne } from './replay.js';
-import { badge, bar, button, card, empty, facts, heading, live, muted, table } from './widgets.js';
+import { badge, bar, button, card, empty, facts, heading, labelled, live, muted, table } from './widgets.js';
 
 // Each refresh reads all dead letters to count them.
 const everyMs = 5000;
@@ -61,9 +61,9 @@ function deadLetterList(place) {
     !data.letters.length ? empty('No dead letters to replay.') : h('div.records', table('Dead letters', [
       { title: 'Partition@offset', style: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
       { title: 'Failed at', style: 'whole', cell: letter => muted(moment(letter.time)) },
-      { title: 'From', style: 'line key', cell: letter => letter.sourceTopic ?? letter.origin ?? none },
+      { title: 'From', style: 'line key', cell: letter => labelled('From', letter.sourceTopic ?? letter.origin ?? none) },
       { title: 'Reason', style: 'line third', cell: letter => letter.reason ?? none },
-      { title: 'Key', style: 'line key', cell: letter => preview(letter.record.key, 'none', 100) },
+      { title: 'Key', style: 'line key', cell: letter => labelled('Key', preview(letter.record.key, 'none', 100)) },
       { title: 'Value', style: 'line third', cell: letter => preview(letter.record.value, 'tombstone') },
     ], data.letters)),
     (data.hasMore || view.query.after) && h('div.pager',

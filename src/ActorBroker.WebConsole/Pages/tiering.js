@@ -20,7 +20,7 @@ export const tieringTab = (view, topic) => live(view, () => get(path`topics/${to
   ? card(null, empty('Tiered storage is off.', 'Set ', h('code', 'remote.storage.enable=true'), ' to keep older records in the object store.'))
   : card(null, table('Uploads', [
     { title: 'Partition', style: 'third', cell: ({ place }) => `#${place.number}` },
-    { title: 'On disk', style: 'number wide', cell: each => known(each.bytes, size) },
+    { title: 'On disk per replica', style: 'number wide', cell: each => known(each.bytes, size) },
     { title: 'In the object store', style: 'number wide', cell: each => known(each.uploads?.remoteBytes, size) },
     { title: 'Not uploaded', style: 'number', cell: each => known(each.uploads?.pendingBytes, size) },
     { title: 'Upload lag', style: 'number', cell: each => known(each.uploads?.lagMs, lagText) },

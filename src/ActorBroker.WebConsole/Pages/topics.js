@@ -31,7 +31,7 @@ const list = (view, page) => table('Topics', [
   { title: 'Replicas', style: 'number wide', cell: topic => topic.replicas },
   { title: 'Cleanup', style: 'whole wide', cell: topic => muted(topic.cleanupPolicy || 'none') },
   { title: 'Records', style: 'number', cell: recordsOf },
-  { title: 'On disk', sort: 'size', style: 'number', cell: topic => known(topic.bytes, size) },
+  { title: 'Size', sort: 'size', style: 'number', cell: topic => known(topic.bytes, size) },
   { title: 'In', sort: 'in', style: 'number wide', cell: topic => known(topic.rates?.recordsIn, rate) },
   { title: 'Out', sort: 'out', style: 'number wide', cell: topic => known(topic.rates?.recordsOut, rate) },
 ], page.items, { by: view.query.sort ?? 'name', change: sort => view.change({ sort, skip: null }) });

@@ -3,7 +3,7 @@ import { get, path, send } from './api.js';
 import { h } from './dom.js';
 import { clock, count, day, number, size } from './format.js';
 import { actionDialog, check, field, input } from './forms.js';
-import { badge, button, card, empty, filterField, heading, live, muted, pager, table } from './widgets.js';
+import { badge, button, card, empty, filterField, heading, labelled, live, muted, pager, table } from './widgets.js';
 
 const tones = { 'set-aside': 'error', rollback: 'error', 'unknown-objects': 'warning', 'possible-loss': 'warning', 'unchecked-records': 'warning' };
 const isOnlyAlarm = ({ kind }) => kind === 'possible-loss' || kind === 'unchecked-records';
@@ -16,9 +16,6 @@ export const trashPage = view => [
     ? empty(view.query.filter ? 'No matching entries.' : 'The trash is empty.')
     : h('div.trash', list(view, page.items)), pager(view, page)), 5000),
 ];
-
-/** A phone shows no column titles, so a cell has its own label there. */
-const labelled = (label, ...content) => [h('span.narrow.muted', `${label} `), content];
 
 const list = (view, entries) => table('Trash', [
   { title: 'Topic', style: 'grow', cell: ({ topic, reason }) => [topic, reason && h('p', muted(reason))] },
@@ -48,8 +45,10 @@ async function effectOfRestore(view, entry) {
   if (entry.kind === 'deleted') return `The topic has ${amountOf(entry)}. Under its own name it returns at once. Under another name it is copied.`;
   if (entry.kind !== 'retention') return `This copies ${amountOf(entry)} to a new topic.`;
   const { topic = {} } = await get(path`topics/${entry.topic}`, {}, view.signal).catch(() => ({}));
-  const removed = entry.records === 0 ? 'Retention has removed nothing yet.' : `Retention has removed ${amountOf(entry)}.`;
-  return `${removed} This copies all that was removed, and ${amountOf(topic)} that ${entry.topic} still has, to a new topic.`;
+  const live = `${amountOf(topic)} that the topic still has`;
+  return entry.records === 0
+    ? `Retention has removed nothing yet, so this copies only ${live}.`
+    : `This copies ${amountOf(entry)} that retention has removed, and ${live}.`;
 }
 
 async function restore(view, entry) {

@@ -27,6 +27,9 @@ export const topicLink = name => h('a', { href: href(path`topics/${name}`) }, na
 export const groupLink = name => h('a', { href: href(path`groups/${name}`) }, shorten(name, 200) || '(no name)');
 export const listed = items => items.flatMap((item, i) => i ? [', ', item] : [item]);
 
+/** For a cell of a table that shows no column titles on a phone. */
+export const labelled = (label, ...content) => [h('span.narrow.muted', `${label} `), content];
+
 /** A measurement that may be unavailable. */
 export const known = (value, format) => value == null ? muted('unknown') : format(value);
 

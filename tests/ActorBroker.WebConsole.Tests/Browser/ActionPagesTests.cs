@@ -159,7 +159,7 @@ public sealed class ActionPagesTests(ConsoleFixture fixture)
         Assert.InRange(button.X + button.Width, 0, 390);
 
         await tab.PressAsync("Restore shortened");
-        await tab.SeeAsync("This copies all that was removed, and about 600 records");
+        await tab.SeeAsync("Retention has removed nothing yet, so this copies only about 600 records");
         await tab.InspectAsync("trash-restore");
         await tab.FillAsync("Name of the new topic", "shortened");
         await tab.PressAsync("Restore");

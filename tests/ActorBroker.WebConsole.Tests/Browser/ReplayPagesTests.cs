@@ -73,6 +73,7 @@ public sealed class ReplayPagesTests(ConsoleFixture fixture)
 
         await tab.SeeAsync("a replay would undo later changes");
         Assert.Empty(await cluster.ValuesAsync("captured"));
+        await cluster.Admin.DeleteTopicAsync("capture-dead-letters");    // other tests read the warnings of this cluster
     }
 
     private static async Task WriteAsync(TestCluster cluster, string topic, string[] origins, params Log.RecordHeader[] own)
