@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using System.Text.RegularExpressions;
 
 namespace ActorBroker.Administration;
@@ -52,8 +53,8 @@ internal static partial class Quantities
     private static decimal? SumOf(string text, Func<string, long?> factorOf)
     {
         if (Terms.Match(text) is not { Success: true, Groups: var groups }) return null;
-        var sum = groups["number"].Captures.Zip(groups["unit"].Captures).Aggregate(
-            (decimal?)0, (all, term) => all + (decimal.Parse(term.First.Value, CultureInfo.InvariantCulture) * factorOf(term.Second.Value)));
+        var sum = groups["number"].Captures.Zip(groups["unit"].Captures).Aggregate((decimal?)0, (all, term) =>
+            all + (decimal.Parse(term.First.Value, CultureInfo.InvariantCulture) * factorOf(term.Second.Value)));
         return sum <= long.MaxValue ? sum : null;
     }
 
@@ -79,7 +80,7 @@ internal static partial class Quantities
         {
             (0, _) => name is "B" or "BYTE" or "BYTES" ? 1 : null,
             (_, "" or "I" or "IB") => 1L << (10 * power),
-            (_, "B") => (long)Math.Pow(1000, power),
+            (_, "B") => (long)BigInteger.Pow(1000, power),
             _ => null,
         };
     }

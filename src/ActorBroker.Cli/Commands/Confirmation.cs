@@ -62,7 +62,8 @@ internal static class Confirmation
         var (admin, ct) = (context.Admin, context.Cancellation);
         if ((await admin.DescribeClusterAsync(ct: ct)).Nodes.FirstOrDefault(each => !each.IsFenced) is not { } node) return null;
         var byName = new Dictionary<string, NodeId> { [$"{node.Id}"] = node.Id };
-        var settings = await admin.DescribeResourcesAsync(ConfigAdmin.NodeResource, byName, null, SettingTimeout, ct, node.Id).OrNullAsync();
+        var settings = await admin.DescribeResourcesAsync(ConfigAdmin.NodeResource, byName, failure: null, SettingTimeout, ct, node.Id)
+            .OrNullAsync();
         var value = settings?.GetValueOrDefault(node.Id)?.FirstOrDefault(each => each.Name == TrashSetting)?.Value;
         return long.TryParse(value, out var ms) ? TimeSpan.FromMilliseconds(ms) : null;
     }

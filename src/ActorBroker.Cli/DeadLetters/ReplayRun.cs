@@ -102,7 +102,8 @@ internal sealed class ReplayRun(CommandContext context, string topic, DeadLetter
             $"This returns each dead letter to its own topic, whose consumers all receive it: {ListOf(origins, "to")}.{Repetition}{left}");
     }
 
-    private Task<DeadLetterOrigin[]> CountAsync() => context.Admin.DeadLetterOriginsAsync(topic, filter, int.MaxValue, context.Cancellation);
+    private Task<DeadLetterOrigin[]> CountAsync() =>
+        context.Admin.DeadLetterOriginsAsync(topic, filter, int.MaxValue, context.Cancellation);
 
     /// <param name="Count">How many were confirmed; null if they were not counted.</param>
     private sealed record Part(DeadLetterFilter Filter, string? To, long? Count);

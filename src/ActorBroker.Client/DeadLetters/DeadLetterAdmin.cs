@@ -205,7 +205,8 @@ public static class DeadLetterAdmin
     /// <summary>Yields runs of consecutive dead letters of a partition, each with whether it matches the filter.</summary>
     /// <param name="marks">Null: they are read when the first dead letter needs them.</param>
     private static async IAsyncEnumerable<IReadOnlyList<(DeadLetter Letter, bool Fits)>> PagesAsync(
-        BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, ReplayMarks? marks, [EnumeratorCancellation] CancellationToken ct)
+        BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, ReplayMarks? marks,
+        [EnumeratorCancellation] CancellationToken ct)
     {
         TopicPartition[] partitions = [.. topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))];
         var ends = await admin.OffsetsAsync(

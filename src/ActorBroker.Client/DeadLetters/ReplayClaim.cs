@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Client.DeadLetters;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Messages;
@@ -20,6 +21,7 @@ internal static class StreamsResetCommand
         {
             var topology = context.Get(name);
             var topics = await InternalTopicsAsync(context, topology);
+            if (!context.Get(execute) && !context.IsJson) await context.NoteAsync(await EffectAsync(context, topics));
             if (context.Get(execute))
             {
                 await DeleteGroupAsync(context, topology);
@@ -37,6 +39,14 @@ internal static class StreamsResetCommand
             foreach (var topic in topics) table.Add(topic);
             context.List(table, topics, topic => new JsonObject { ["topic"] = topic, ["deleted"] = context.Get(execute) });
         });
+    }
+
+    private static async Task<string> EffectAsync(CommandContext context, List<string> topics)
+    {
+        var contents = await Task.WhenAll(topics.Select(topic => TopicContents.ReadAsync(context.Admin, topic, context.Cancellation)));
+        var records = contents.Aggregate((long?)0, (sum, each) => sum + each?.Records);
+        return $"A reset deletes {TopicContents.Text(records)} in {MessageFormat.Count(topics.Count, "topic")}. "
+            + "The topology then writes its output again.";
     }
 
     /// <returns>The existing topics. The one that lists the others is last, so that an interrupted reset can be repeated.</returns>
