@@ -79,8 +79,8 @@ public sealed class ConfirmationTests : IAsyncLifetime
         await _cluster.CommitAsync("billing", 2);
         if (command.StartsWith("trash", StringComparison.Ordinal)) await _cluster.SucceedAsync("topics delete orders");
 
-        var declined = await AnswerAsync(command, "no");
-        var accepted = await AnswerAsync(command, "yes");
+        var declined = await RunOnTerminalAsync(command, "no");
+        var accepted = await RunOnTerminalAsync(command, "yes");
 
         Assert.Equal(1, declined.ExitCode);
         Assert.All((CliRun[])[declined, accepted.Ok()], run => Assert.Contains(effect, run.Error, StringComparison.Ordinal));
@@ -96,7 +96,7 @@ public sealed class ConfirmationTests : IAsyncLifetime
         }
 
         var unconfirmed = (await _cluster.RunAsync("dead-letters replay sink --all")).FailedWith(2);
-        var declined = await AnswerAsync("dead-letters replay sink --all --to pay", "");
+        var declined = await RunOnTerminalAsync("dead-letters replay sink --all --to pay", "");
         var confirmed = await _cluster.SucceedAsync("dead-letters replay sink --all --yes");
 
         Assert.Contains("--yes to return each to its own topic (2 to ship, 1 to pay)", unconfirmed.Error, StringComparison.Ordinal);
@@ -125,9 +125,9 @@ public sealed class ConfirmationTests : IAsyncLifetime
         await writer.FlushAsync(CancellationToken.None);
     }
 
-    private async Task<CliRun> AnswerAsync(string command, string answer)
+    private async Task<CliRun> RunOnTerminalAsync(string command, string response)
     {
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{answer}\n"));
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{response}\n"));
         using var output = new MemoryStream();
         using var error = new StringWriter();
         var io = new CliIo(input, output, error, IsInteractive: true, TimeProvider.System, IsInputTerminal: true);

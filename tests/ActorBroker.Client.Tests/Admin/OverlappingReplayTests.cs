@@ -1,6 +1,5 @@
 using System.Text;
 using ActorBroker.Client.DeadLetters;
-using ActorBroker.Client.Tests.Consuming;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
