@@ -63,7 +63,7 @@ internal sealed class SinkHoldChecks(
             ConnectorDefinitions.SinkFillsDisk, name,
             $"{sink.Connector} {(isPaused ? "is paused" : "is behind")}, so about {MessageFormat.Size(bytes)} wait for it beyond their "
                 + $"retention on node {node}, most in topic {topic}; {MessageFormat.Size(disk.FreeBytes)} are free there",
-            $"give up its copy with `{string.Join(' ', ["connect", "delete", name, .. group])}`; or let it catch up",
+            $"give up its copy with `{PrintedCommands.Join(["actorbroker", "connect", "delete", name, .. group])}`; or let it catch up",
             ["connect", isPaused ? "resume" : "status", name, .. group]);
     }
 
