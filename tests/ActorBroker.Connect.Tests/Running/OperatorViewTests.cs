@@ -86,18 +86,18 @@ public sealed class OperatorViewTests
         var sink = await harness.CreateAsync("items", "sql", "topics=items", "to=sqlite:copy.db");
         await harness.StatusAsync(sink, status => status.Records == 2);
 
-        var declined = await AnswerAsync("no");
+        var declined = await TypeAsync("no");
         Assert.Equal(1, declined.ExitCode);
         Assert.Contains(effect, declined.Error, StringComparison.Ordinal);
         Assert.Equal(sink.Revision, (await harness.Catalog.ListAsync())["items"].Revision);
 
-        (await AnswerAsync("yes")).Ok();
+        (await TypeAsync("yes")).Ok();
         Assert.NotEqual(sink.Lineage, (await harness.Catalog.ListAsync()).GetValueOrDefault("items")?.Lineage);
 
-        async Task<CliRun> AnswerAsync(string answer)
+        async Task<CliRun> TypeAsync(string typed)
         {
             using var io = new CliIo(
-                new MemoryStream(Encoding.UTF8.GetBytes($"{answer}\n")), Stream.Null, new StringWriter(), IsInteractive: true,
+                new MemoryStream(Encoding.UTF8.GetBytes($"{typed}\n")), Stream.Null, new StringWriter(), IsInteractive: true,
                 TimeProvider.System, IsInputTerminal: true);
             string[] words = ["connect", .. command.Split(' '), "-b", harness.Node.Bootstrap, "--timeout", "90"];
             return new(await CommandLine.RunAsync(words, io, CancellationToken.None), [], $"{io.Error}");

@@ -20,6 +20,9 @@ internal sealed class ConnectorSettingsReference(
 {
     public const string DefinitionsFile = "src/ActorBroker.Connect/Generated/connector-settings.json";
 
+    private static readonly JsonSerializerOptions Readable =
+        new(SettingsJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     /// <summary>A connector applies the default of a free text after the read, where no observer sees it.</summary>
     private static readonly ILookup<string, string> TextDefaults = Repository.Sources.Where(file => file.IsIn("src/ActorBroker.Connect/"))
         .SelectMany(file => Regex.Matches(file.Text, """OptionalText\("([^"]+)"\) \?\? "([^"]+)["]"""))
@@ -66,9 +69,7 @@ internal sealed class ConnectorSettingsReference(
     public string Render() => string.Concat(sections.Select(Render));
 
     /// <summary>The resource of <see cref="SettingDefinitions"/>.</summary>
-    public string RenderDefinitions() => JsonSerializer.Serialize(
-        Array.ConvertAll(sections, Define),
-        new JsonSerializerOptions(SettingsJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }) + "\n";
+    public string RenderDefinitions() => JsonSerializer.Serialize(Array.ConvertAll(sections, Define), Readable) + "\n";
 
     private static async Task<(List<SettingRule> Reads, IReadOnlySet<string> Retired)> ObserveAsync(
         string kind, string sample, ConnectOptions options, BrokerClient client)
