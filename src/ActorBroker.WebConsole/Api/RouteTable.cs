@@ -8,10 +8,10 @@ using static ActorBroker.Messages.AccessOperation;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>The routes of the JSON API. Each needs the same permissions as the equivalent Kafka request.</summary>
-internal static partial class RouteTable
+internal static class RouteTable
 {
     public const string Root = "/api/v1/";
-    private const string Get = "GET", Post = "POST", Put = "PUT", Patch = "PATCH", Remove = "DELETE";
+    public const string Get = "GET", Post = "POST", Put = "PUT", Patch = "PATCH", Remove = "DELETE";
 
     public static readonly IReadOnlyList<Route> All =
     [
@@ -106,7 +106,7 @@ internal static partial class RouteTable
             "DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.",
             OnTopic(Read, "name") with { Form = "{0}" + InternalNames.MembersSuffix })
             .Returns(StreamsApi.DescribeAsync),
-        .. ConnectorRoutes(),
+        .. ConnectorRoutes.All,
 
         new Route("ListNodes", Get, "nodes", "Nodes, and partition reassignments in progress.", OnCluster(Describe))
             .Returns(NodesApi.ListAsync),
@@ -167,7 +167,7 @@ internal static partial class RouteTable
 
     private static readonly Lazy<Task<JsonObject>> Description = new(() => OpenApi.DescribeAsync(All));
 
-    private static RoutePermission OnTopic(AccessOperation operation, string name = "topic") => new(operation, ResourceKind.Topic, name);
+    public static RoutePermission OnTopic(AccessOperation operation, string name = "topic") => new(operation, ResourceKind.Topic, name);
 
     private static RoutePermission OnGroup(AccessOperation operation) => new(operation, ResourceKind.Group, "group");
 

@@ -2,12 +2,14 @@ using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
 using static ActorBroker.Messages.AccessOperation;
+using static ActorBroker.WebConsole.Api.RouteTable;
 
 namespace ActorBroker.WebConsole.Api;
 
-internal static partial class RouteTable
+/// <summary>The connectors' part of <see cref="RouteTable"/>.</summary>
+internal static class ConnectorRoutes
 {
-    private static Route[] ConnectorRoutes() =>
+    public static Route[] All =>
     [
         new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.")
             .Returns(ConnectorsApi.ListAsync),
