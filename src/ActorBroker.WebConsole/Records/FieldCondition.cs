@@ -12,13 +12,13 @@ internal sealed class FieldCondition(string[] path, string comparison, string op
 {
     private static readonly JsonReaderOptions Reading = new() { MaxDepth = 1000 };
     private readonly byte[][] _path = Array.ConvertAll(path, Encoding.UTF8.GetBytes);
-    private readonly byte[] _operand = Encoding.UTF8.GetBytes(operand);
+    private readonly byte[] _operand = Composition.Compose(Encoding.UTF8.GetBytes(operand), new()).ToArray();
     private readonly TextFinder? _part = comparison == "~" ? new(operand) : null;
     private readonly bool _isNull = !isQuoted && operand == "null";
 
     /// <summary>An operand such as <c>01234</c> is a code, which does not equal the number 1234.</summary>
     private readonly bool _isCode = operand is ['+', ..] or ['0', >= '0' and <= '9', ..];
-    private readonly ArrayBufferWriter<byte> _unescaped = new();
+    private readonly ArrayBufferWriter<byte> _unescaped = new(), _composed = new();
 
     /// <summary>A payload that is not JSON is one text, without fields.</summary>
     public bool HoldsIn(NullableBytes payload)
@@ -100,7 +100,7 @@ internal sealed class FieldCondition(string[] path, string comparison, string op
 
     /// <returns>Null if only the operand is a number.</returns>
     private int? OrderOf(ReadOnlySpan<byte> value, bool byValue) =>
-        !byValue || !ExactNumber.TryParse(_operand, out var wanted) ? value.SequenceCompareTo(_operand)
+        !byValue || !ExactNumber.TryParse(_operand, out var wanted) ? Composition.Compose(value, _composed).SequenceCompareTo(_operand)
         : ExactNumber.TryParse(value, out var number) ? number.CompareTo(wanted)
         : null;
 }

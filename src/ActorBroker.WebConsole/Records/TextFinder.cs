@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>Finds a text in UTF-8, in any letter case, and however JSON spells it: with escapes, or with other whitespace around its
-/// punctuation, which the console reformats.</summary>
+/// <summary>Finds a text in UTF-8, in any letter case, with composed or decomposed accents, and however JSON spells it: with escapes,
+/// or with other whitespace around its punctuation, which the console reformats.</summary>
 /// <remarks>Not thread-safe. Allocates nothing per record.</remarks>
 internal sealed partial class TextFinder
 {
     private const int PartsMax = 3;
-    private readonly ArrayBufferWriter<byte> _folded = new(), _marked = new();
+    private readonly ArrayBufferWriter<byte> _composed = new(), _folded = new(), _marked = new();
 
     /// <summary>One for each level of escapes. JSON in a JSON string, such as a database's JSON column, has two.</summary>
     private readonly ArrayBufferWriter<byte>[] _unescaped = [new(), new()];
@@ -20,7 +20,7 @@ internal sealed partial class TextFinder
     /// <summary>The text as a fragment of JSON, which may begin inside or outside a string; none if it has no structure.</summary>
     private readonly byte[][] _fragments;
 
-    /// <summary>The parts that every match has literally, unless it has a <c>\u</c> escape.</summary>
+    /// <summary>The parts that every match has literally, unless it has a <c>\u</c> escape or a combining mark.</summary>
     private readonly byte[][] _parts;
 
     public TextFinder(string text)
@@ -33,7 +33,7 @@ internal sealed partial class TextFinder
         _parts = [.. Respelled().Split(text).Select(part => Folded(Encoding.UTF8.GetBytes(part.Trim())))
             .OrderByDescending(part => part.Length).Take(PartsMax)];
 
-        byte[] Folded(ReadOnlySpan<byte> each) => CaseFolding.Fold(each, _folded).ToArray();
+        byte[] Folded(ReadOnlySpan<byte> each) => Fold(each).ToArray();
     }
 
     /// <summary>Parses 0x03e9, which is how the console shows binary data.</summary>
@@ -57,11 +57,28 @@ internal sealed partial class TextFinder
     [GeneratedRegex("""\\(?:u\w{0,4}|.)?|[{}\[\],:"/\x00-\x1f]""")]
     private static partial Regex Respelled();
 
+    /// <summary>Ignores a match whose last letter has an escaped accent, which the next level of escapes decides.</summary>
+    private static bool Has(ReadOnlySpan<byte> text, ReadOnlySpan<byte> pattern)
+    {
+        for (; text.IndexOf(pattern) is >= 0 and var at; text = text[(at + 1)..])
+        {
+            var rest = text[(at + pattern.Length)..];
+            var isAccented = rest is [(byte)'\\', ..]
+                && rest.TrimStart((byte)'\\') is [(byte)'u', (byte)'0', (byte)'3', >= (byte)'0' and <= (byte)'6', ..];
+            if (!isAccented || pattern.IsEmpty) return true;
+        }
+
+        return false;
+    }
+
+    private ReadOnlySpan<byte> Fold(ReadOnlySpan<byte> text) => CaseFolding.Fold(Composition.Compose(text, _composed), _folded);
+
     private bool HasBinary(ReadOnlySpan<byte> bytes) => _binary is not null && bytes.IndexOf(_binary) >= 0;
 
     private bool MayHaveText(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.IndexOf("\\u"u8) >= 0) return true;
+        // It does not compose, because in a batch the length after a key can look like an accent on the key's last letter.
+        if (bytes.IndexOf("\\u"u8) >= 0 || Composition.HasMark(bytes)) return true;
         var folded = CaseFolding.Fold(bytes, _folded);
         foreach (var part in _parts)
         {
@@ -76,10 +93,10 @@ internal sealed partial class TextFinder
     {
         for (var level = 0; ; level++)
         {
-            var folded = CaseFolding.Fold(text, _folded);
+            var folded = Fold(text);
             foreach (var pattern in patterns)
             {
-                if (folded.IndexOf(pattern) >= 0) return true;
+                if (Has(folded, pattern)) return true;
             }
 
             if (level == _unescaped.Length || !text.Contains((byte)'\\')) return false;

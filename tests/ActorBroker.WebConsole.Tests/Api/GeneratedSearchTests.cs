@@ -21,6 +21,8 @@ public sealed class GeneratedSearchTests(ConsoleFixture fixture)
         ["München", "MÜNCHEN", "münchen"], ["Munchen"], ["Москва", "МОСКВА", "москва"], ["ΟΔΟΣ", "οδος", "Οδοσ"], ["Straße", "STRASSE"],
         ["İzmir", "izmir", "IZMIR"], ["東京"], ["𐐀𐐁", "𐐨𐐩"], ["ȺȺȺ", "ⱥⱥⱥ"], ["🙂"], ["+4912"], ["and/or", "AND/OR"], ["say \"no\""],
         [@"C:\new", @"c:\NEW"], ["tea, milk"], ["tea,milk"], ["nut\tcake"],
+        ["Caf\u00e9", "Cafe\u0301", "CAF\u00c9", "CAFE\u0301"], ["Vi\u1ec7t", "Vie\u0323\u0302t", "VI\u00ca\u0323T"],
+        ["\ud55c", "\u1112\u1161\u11ab"], ["\u30ac", "\u30ab\u3099"],
     ];
 
     private static readonly string[] Codes = ["01234", "1234", "12e3", "12000", "1234.0"];
