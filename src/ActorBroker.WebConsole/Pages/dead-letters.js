@@ -2,11 +2,11 @@
 import { get, href, path } from './api.js';
 import { h, update } from './dom.js';
 import { moment, none, number, shorten } from './format.js';
-import { check } from './forms.js';
+import { check, dialog } from './forms.js';
 import { isEditable, preview } from './payload.js';
 import { contentOf, showByAddress } from './record.js';
 import { replayAll, replayOne } from './replay.js';
-import { badge, bar, button, card, empty, facts, heading, labelled, live, muted, table } from './widgets.js';
+import { badge, bar, button, card, empty, facts, heading, labelled, live, muted, table, topicLink } from './widgets.js';
 
 // Each refresh reads all dead letters to count them.
 const everyMs = 5000;
@@ -29,12 +29,27 @@ export function deadLettersPage(view, topic) {
     heading(view, topic, { crumb: ['Dead letters', 'dead-letters'], actions }),
     live(view, () => get(path`dead-letters/${topic}`, view.query, view.signal), data => {
       const place = { view, topic, data };
-      update(actions, data.mayReplay && data.count > 0 && button(`Replay ${view.query.reason ? 'these' : 'all'} ${number(data.count)}`, () => replayAll(place), 'primary'));
+      update(actions, data.mayReplay && data.count > 0 && button(`Replay ${view.query.reason ? 'these' : 'all'} ${number(data.count)}`, () => offerReplay(place), 'primary'));
       if (toOpen) showDeadLetter(place, toOpen);
       toOpen = null;
       return [h('div', data.reasons.length > 0 && reasons(place)), deadLetterList(place)];
     }, everyMs),
   ];
+}
+
+/** A source's dead letter has an origin, such as a line of a file, but neither a topic nor a group to return to. */
+function offerReplay(place) {
+  const { view, topic, data } = place;
+  const isInputOfSource = letter => letter.origin && !letter.sourceTopic;
+  if (data.replayTopic || !data.letters.length || !data.letters.every(isInputOfSource)) return replayAll(place);
+  const replayAnyway = () => {
+    element.close();
+    replayAll(place);
+  };
+  const element = dialog(view, 'Correct the input instead', h('div.stack',
+    h('p', 'These dead letters are a source’s input, such as lines of a file, so they have no topic to return to.'),
+    h('p', 'Give the source the corrected input instead of replaying them, and then delete the topic ', topicLink(topic), '.'),
+    h('div.actions', button('Replay to a topic anyway', replayAnyway), button('Cancel', () => element.close(), 'primary'))));
 }
 
 const reasons = ({ topic, data }) => card('By reason', table('By reason', [
