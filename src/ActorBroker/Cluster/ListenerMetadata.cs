@@ -29,6 +29,8 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
 
     public IActorRef Controller => metadata.Controller;
 
+    public string? SpaceWait => metadata.SpaceWait;
+
     public bool RetriesCommands => metadata.RetriesCommands;
 
     public bool IsStopped => metadata.IsStopped;

@@ -53,6 +53,8 @@ internal sealed class LostLeaders
 
         public bool IsStopped => metadata.IsStopped;
 
+        public string? SpaceWait => metadata.SpaceWait;
+
         public int? VersionOf(NodeId node) => metadata.VersionOf(node);
     }
 
