@@ -48,7 +48,8 @@ internal sealed class MetadataLeader : IMetadataLeader
         (_metadata, Settings, Peers, Log, _now) = (metadata, settings, peers, log, now);
         _commands = new CommandExecutor(metadata, now, self, Execute);
         _progress = new QuorumProgress(metadata.Replica);
-        _topics = new TopicCommands(this);
+        _reassignments = new ReassignmentManager(this);
+        _topics = new TopicCommands(this, _reassignments.Reports);
         _keyPlacements = new KeyPlacementChecks(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
         _upgrades = new UpgradeManager(this);
@@ -56,7 +57,6 @@ internal sealed class MetadataLeader : IMetadataLeader
         _hidden = new HiddenTopicManager(this);
         _trashExpiry = new TrashExpiry(this, _hidden);
         _isr = new IsrManager(this, AwaitsVote);
-        _reassignments = new ReassignmentManager(this);
         _uncleanElections = new UncleanElectionManager(this);
         _voters = new QuorumManager(this);
         _quotas = new QuotaCommands(this);

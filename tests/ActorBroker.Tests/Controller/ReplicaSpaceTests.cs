@@ -203,6 +203,22 @@ public sealed class ReplicaSpaceTests
         Assert.StartsWith("3 replicas wait for disk space", _moves.SpaceWait, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_topic_whose_directories_would_cost_a_node_its_trash_is_refused()
+    {
+        _takenByOthers[2] = 959;
+        Report();
+        var topics = new TopicCommands(_leader, _moves.Reports);
+
+        topics.Create(new CreateTopic(default, "orders", 96, 2, [], [], ValidateOnly: true, IsInternal: false), FakeMetadataLeader.Sender);
+        Assert.StartsWith(
+            "Topic orders: the directories of 96 replicas need 1.5 MiB on node 2, which has room for 1 MiB.",
+            _leader.OneReply<ControllerRefused>().Message, StringComparison.Ordinal);
+
+        topics.Create(new CreateTopic(default, "orders", 64, 2, [], [], ValidateOnly: true, IsInternal: false), FakeMetadataLeader.Sender);
+        _leader.OneReply<TopicReady>();
+    }
+
     private void Create(int factor)
     {
         var command = new CreateTopic(default, "orders", 4, factor, [], [], ValidateOnly: false, IsInternal: false);

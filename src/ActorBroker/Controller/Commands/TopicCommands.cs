@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Balancing.Load;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Topics;
@@ -10,7 +11,8 @@ using Akka.Event;
 namespace ActorBroker.Controller.Commands;
 
 /// <summary>Creates, changes and deletes topics, and reserves producer ids, while this node leads the metadata log.</summary>
-internal sealed class TopicCommands(IMetadataLeader leadership)
+/// <param name="reports">Null: every partition fits.</param>
+internal sealed class TopicCommands(IMetadataLeader leadership, NodeReports? reports = null)
 {
     private const int ProducerIdsPerReservation = 1000;
 
@@ -42,6 +44,12 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (Place(image, command.Assignment, partitions, factor, null) is not { } replicas)
         {
             Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(command.Name, factor));
+            return;
+        }
+
+        if (!command.IsInternal && reports?.WhyNoRoomForDirectories(replicas) is { } noRoom)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidPartitions, $"Topic {command.Name}: {noRoom}");
             return;
         }
 
@@ -141,6 +149,12 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (Place(ProposedImage, command.Assignment, added, factor, topic) is not { } replicas)
         {
             Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(topic.Name, factor));
+            return;
+        }
+
+        if (reports?.WhyNoRoomForDirectories(replicas) is { } noRoom)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidPartitions, $"Topic {topic.Name}: {noRoom}");
             return;
         }
 

@@ -30,6 +30,18 @@ internal sealed class NodeReports(IMetadataLeader leadership)
     public long? RecordBytesOf(Guid topicId, PartitionImage partition) =>
         partition.Replicas.Max(node => Of(node)?.BytesMaxOf(topicId, partition.Number));
 
+    /// <summary>Why the directories of new partitions would make a node purge its trash; null if they would not. A node that is below
+    /// that mark already is no reason, or one full disk would keep a cluster of three from creating any topic.</summary>
+    public string? WhyNoRoomForDirectories(int[][] replicas) => (
+        from count in replicas.SelectMany(nodes => nodes).CountBy(node => node)
+        let report = OfDisk(new NodeId(count.Key))?.Load
+        let room = report?.FreeBytes - report?.Marks.Purge
+        let bytes = count.Value * ReplicaSpace.OverheadBytes
+        where room > 0 && room < bytes
+        select $"the directories of {MessageFormat.Count(count.Value, "replica")} need {MessageFormat.Size(bytes)} on node {count.Key}, "
+            + $"which has room for {MessageFormat.Size(room ?? 0)}. Free disk space there, or ask for fewer partitions.")
+        .FirstOrDefault();
+
     private int ProcessOf(NodeId node) => leadership.ProposedState.Image.Nodes.GetValueOrDefault(node)?.Process ?? 0;
 }
 
