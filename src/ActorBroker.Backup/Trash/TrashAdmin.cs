@@ -75,13 +75,20 @@ internal static class TrashAdmin
     /// <summary>Destroys what a shortened retention has removed from the topics. What it removes later bypasses the trash.</summary>
     public static async Task PurgeRetentionAsync(this BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
     {
-        var items = (await admin.ListTrashAsync("", ct)).Items;
-        var deleted = items.Where(item => item.IsHiddenTopic).Select(item => item.Entry.TopicId).ToHashSet();
-        var shortened = items.Where(item => item.Entry.Kind == TrashNames.Retention && !deleted.Contains(item.Entry.TopicId));
-        foreach (var item in shortened.Where(item => topics.Contains(item.Entry.Topic)))
+        foreach (var item in await admin.ListRetentionAsync(topics, ct))
         {
             await admin.PurgeTrashAsync(item, ct);
         }
+    }
+
+    /// <summary>The entries that <see cref="PurgeRetentionAsync"/> would destroy now.</summary>
+    public static async Task<TrashItem[]> ListRetentionAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
+    {
+        var items = (await admin.ListTrashAsync("", ct)).Items;
+        var deleted = items.Where(item => item.IsHiddenTopic).Select(item => item.Entry.TopicId).ToHashSet();
+        var shortened = items.Where(item => item.Entry.Kind == TrashNames.Retention && !deleted.Contains(item.Entry.TopicId));
+        return [.. shortened.Where(item => topics.Contains(item.Entry.Topic))];
     }
 
     /// <returns>No response for a node that is offline or does not respond in time.</returns>

@@ -134,7 +134,7 @@ internal static class TrashCommand
         });
     }
 
-    private static async Task<string?> EffectOfPurgeAsync(CommandContext context, TrashItem[] items)
+    public static async Task<string?> EffectOfPurgeAsync(CommandContext context, TrashItem[] items)
     {
         var losses = Array.FindAll(items, item => item.Entry.Kind is not (TrashNames.PossibleLoss or TrashNames.UncheckedRecords));
         if (losses is []) return null;

@@ -87,6 +87,19 @@ public sealed class ConfirmationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_purge_with_a_longer_retention_asks_before_it_destroys_what_the_trash_keeps()
+    {
+        await WriteOldRecordsAsync();
+        await _cluster.SucceedAsync("topics alter orders --config retention.ms=1d --yes");
+
+        var declined = await RunOnTerminalAsync("topics alter orders --config retention.ms=7d --purge", "no");
+
+        Assert.Equal(1, declined.ExitCode);
+        Assert.Contains("in 1 entry of the trash, for good", declined.Error, StringComparison.Ordinal);
+        Assert.Single(await _cluster.EntriesAsync());
+    }
+
+    [Fact]
     public async Task Each_dead_letter_returns_to_its_own_topic_once_that_is_confirmed()
     {
         foreach (var topic in (string[])["pay", "ship", "sink-dead-letters"]) await _cluster.SucceedAsync($"topics create {topic}");

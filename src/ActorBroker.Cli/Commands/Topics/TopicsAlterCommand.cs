@@ -69,11 +69,14 @@ internal static class TopicsAlterCommand
     {
         var effect = await SettingsEffect.OfAsync(
             context.Admin, topic, set, reset, () => context.TrashRetentionAsync(topic, isPurged), context.Cancellation);
-        if (effect.Sentences is []) return;
+        var earlier = isPurged ? await context.Admin.ListRetentionAsync([topic], context.Cancellation) : [];
+        var purge = await TrashCommand.EffectOfPurgeAsync(context, earlier);
+        if (effect.Sentences is [] && purge is null) return;
 
         // A script that says --purge means to erase records.
-        var text = string.Join(' ', effect.Sentences);
-        await (effect.RemovesRecords && (context.CanAsk() || !isPurged) ? context.ConfirmAsync(text) : context.NoteAsync(text));
+        var text = string.Join(' ', effect.Sentences.Append(purge).OfType<string>());
+        var destroys = effect.RemovesRecords || purge is not null;
+        await (destroys && (context.CanAsk() || !isPurged) ? context.ConfirmAsync(text) : context.NoteAsync(text));
     }
 
     private static async Task ReplicateAsync(CommandContext context, string topic, int factor, bool mustWait)
