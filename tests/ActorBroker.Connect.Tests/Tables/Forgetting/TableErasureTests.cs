@@ -192,8 +192,9 @@ public sealed partial class TableErasureTests
 
         CliRun[] refused = [await it.RunAsync($"erase {Topic} alice --wait"), await it.RunAsync(backUp)];
 
-        Assert.All(refused, run => Assert.Equal((1, $"connect delete {it.Connector}"), (run.ExitCode, LastRemedyOf(run))));
-        (await it.RunAsync(LastRemedyOf(refused[0]))).Ok();
+        var remedy = $"connect delete {it.Connector} --bootstrap {it.Harness.Node.Bootstrap}";
+        Assert.All(refused, run => Assert.Equal((1, remedy), (run.ExitCode, LastRemedyOf(run))));
+        (await CliRun.OfAsync(remedy.Split(' '))).Ok();
         Assert.Empty(await it.FindAsync("alice"));
         (await it.RunAsync(backUp)).Ok();
 
