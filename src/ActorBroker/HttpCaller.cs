@@ -70,6 +70,9 @@ internal sealed class HttpCaller(NodeServices node, string clientId, ClientPermi
         return why;
     }
 
+    /// <inheritdoc cref="AclSubject.IsBehindLocalProxy"/>
+    public void PlaceBehindLocalProxy() => permissions.PlaceBehindLocalProxy();
+
     public bool HasPermission(RequiredPermission need) => need.IsSatisfied(permissions);
 
     /// <summary>Audits a denied permission.</summary>

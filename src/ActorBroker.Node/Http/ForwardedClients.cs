@@ -12,6 +12,11 @@ namespace ActorBroker.Node;
 /// <remarks>X-Forwarded-Host is ignored: a page that reaches a loopback port by DNS rebinding can set it, from a proxy's address.</remarks>
 internal static class ForwardedClients
 {
+    private static readonly object NamedKey = new();
+
+    /// <summary>Whether the request's address is the one that a listed proxy has given for its client.</summary>
+    public static bool IsNamedByProxy(HttpContext context) => context.Items.ContainsKey(NamedKey);
+
     /// <param name="proxies">Not empty, or the middleware would believe every peer.</param>
     public static RequestDelegate Before(RequestDelegate serve, IReadOnlyList<System.Net.IPNetwork> proxies)
     {
@@ -32,6 +37,7 @@ internal static class ForwardedClients
 
             // Local clients need no login. One on the machine of a remote proxy is not local to this node.
             if (IsLocal(context.Connection.RemoteIpAddress) && !IsLocal(peer)) context.Connection.RemoteIpAddress = peer;
+            if (!ReferenceEquals(context.Connection.RemoteIpAddress, peer)) context.Items[NamedKey] = null;
             return serve(context);
         };
     }

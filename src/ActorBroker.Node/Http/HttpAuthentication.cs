@@ -33,13 +33,25 @@ internal static class HttpAuthentication
         var address = AddressOf(context);
         if (BasicAuth.Read(context.Request.Headers.Authorization) is ({ } user, var password))
         {
-            return HttpCaller.LogIn(node, api.Name, user, password, address, "Basic");
+            return Locate(node, context, HttpCaller.LogIn(node, api.Name, user, password, address, "Basic"));
         }
 
         var known = api.SessionUser(context);
-        return known is null && node.Clients.Sasl!.Tokens is { } tokens && BearerToken(context.Request) is { } token
+        var caller = known is null && node.Clients.Sasl!.Tokens is { } tokens && BearerToken(context.Request) is { } token
             ? HttpCaller.LogIn(node, api.Name, await tokens.ValidateAsync(token), address, SaslMechanisms.Token)
             : HttpCaller.Of(node, api.Name, known ?? UserIdentity.Anonymous, address);
+        return Locate(node, context, caller);
+    }
+
+    /// <summary>Keeps an ACL for this machine from admitting every client of a proxy on it.</summary>
+    public static HttpCaller Locate(BrokerNode node, HttpContext context, HttpCaller caller)
+    {
+        if (TransportSecurity.IsLoopback(caller.Address) && !IsLocal(node, context) && !ForwardedClients.IsNamedByProxy(context))
+        {
+            caller.PlaceBehindLocalProxy();
+        }
+
+        return caller;
     }
 
     public static string? BearerToken(HttpRequest request) =>
@@ -92,6 +104,7 @@ internal static class HttpAuthentication
         var place = hasLocalAddress && !isLocal ? $"{caller.Address} through a proxy" : caller.Address;
         return !isConsole
             ? $"This node serves no unauthenticated clients from {place} (broker.kafka, broker.security). Send user and password."
+                + (node.Clients.Access.IsOn ? "" : " `actorbroker users set NAME` creates a user.")
             : isAllowedPlace || node.Clients.Access.IsOn ? "Log in as a user of the cluster."
             : $"Without a login the console serves its own machine only, and you come from {place}. "
                 + "Log in, or set broker.http.console-allow-remote = on.";

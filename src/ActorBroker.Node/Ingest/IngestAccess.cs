@@ -76,7 +76,7 @@ internal sealed class IngestAccess(BrokerNode node, TimeProvider clock)
         {
             var caller = BasicAuth.Read(http.Request.Headers.Authorization) is ({ } user, var password)
                 && !HttpAuthentication.IsUnsecured(node, http)
-                    ? VerifyPassword(user, password, address, Sender.Of(http))
+                    ? HttpAuthentication.Locate(node, http, VerifyPassword(user, password, address, Sender.Of(http)))
                     : await HttpAuthentication.AuthenticateAsync(node, Otlp, http);
             if (caller.User != ClientPermissions.Anonymous || whyKeyIsNeeded is null) return caller;
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Client;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Node;
 using Microsoft.AspNetCore.Http;
@@ -86,6 +87,46 @@ public sealed class ForwardedClientTests(ConsoleFixture fixture)
         using var client = new ConsoleClient($"http://127.0.0.1:{port}");
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.TryAsync("GET", "topics")).Status);
+    }
+
+    [Fact]
+    public async Task An_ACL_for_this_machine_denies_the_clients_of_a_local_proxy_but_does_not_allow_them()
+    {
+        await using var cluster = await TestCluster.StartAsync(isSecured: true, settings: "broker.http.proxies = \"127.0.0.1\"");
+        foreach (var topic in (string[])["allowed", "denied"]) await cluster.CreateAsync(topic);
+        using var client = await PermissionsTests.UserAsync(cluster, "local", "Describe Topic denied");
+        await cluster.Admin.CreateAclsAsync(
+        [
+            PermissionsTests.Rule("local", "Describe Topic denied") with { Host = "127.0.0.0/8", IsAllowed = false },
+            PermissionsTests.Rule("local", "Describe Topic allowed") with { Host = "127.0.0.0/8" },
+        ]);
+
+        Assert.Equal((true, false), await ServedAsync("Accept-Language", "en"));
+        Assert.Equal((true, false), await ServedAsync(Forwarded, "127.0.0.1"));
+        Assert.Equal((false, true), await ServedAsync(Forwarded, "192.0.2.1"));
+        Assert.Equal((false, false), await ServedAsync(Forwarded, "unknown"));
+        Assert.Equal((false, false), await ServedAsync("X-Real-IP", "192.0.2.1"));
+
+        async Task<(bool Allowed, bool Denied)> ServedAsync(string header, string value)
+        {
+            client.Http.DefaultRequestHeaders.Add(header, value);
+            var (allowed, denied) = (await client.TryAsync("GET", "topics/allowed"), await client.TryAsync("GET", "topics/denied"));
+            client.Http.DefaultRequestHeaders.Remove(header);
+            return (allowed.Status == HttpStatusCode.OK, denied.Status == HttpStatusCode.OK);
+        }
+    }
+
+    [Fact]
+    public async Task The_user_that_the_refusal_asks_for_is_served_through_a_proxy()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.Api.Http.DefaultRequestHeaders.Add(Forwarded, "192.0.2.1");
+        Assert.Contains("`actorbroker users set NAME`", (await cluster.Api.TryAsync("GET", "/subjects")).Text, StringComparison.Ordinal);
+
+        using var client = await PermissionsTests.UserAsync(cluster, "remote");
+        client.Http.DefaultRequestHeaders.Add(Forwarded, "192.0.2.1");
+
+        Assert.Equal(HttpStatusCode.OK, (await client.TryAsync("GET", "/subjects")).Status);
     }
 
     [Fact]

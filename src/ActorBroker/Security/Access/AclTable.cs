@@ -83,7 +83,10 @@ internal sealed class AclTable
 
     /// <summary><see cref="AccessRule.IsAbout"/>, with the client's groups, and without parsing.</summary>
     private bool IsAbout(AccessRule rule, AclSubject client) =>
-        client.Is(rule.Principal) && (rule.Host == AccessRule.Everything || rule.Host == client.Host
+        client.Is(rule.Principal) && (rule.Host == AccessRule.Everything || NamesAddressOf(rule, client));
+
+    private bool NamesAddressOf(AccessRule rule, AclSubject client) => !(rule.IsAllowed && client.IsBehindLocalProxy)
+        && (rule.Host == client.Host
             || (_rangesByHost[rule.Host] is { } range && client.Address is { } address && range.Contains(address)));
 
     /// <summary>Whether the other ACL covers every resource that this one matches.</summary>

@@ -116,6 +116,9 @@ internal sealed class ClientPermissions(AccessSettings settings, Func<AclTable> 
         return bits;
     }
 
+    /// <summary>Call it after the <see cref="Identity"/> is set. See <see cref="AclSubject.IsBehindLocalProxy"/>.</summary>
+    public void PlaceBehindLocalProxy() => SetSubject(_subject with { IsBehindLocalProxy = true });
+
     private void SetSubject(AclSubject subject)
     {
         (_subject, _lastScan) = (subject, default);
