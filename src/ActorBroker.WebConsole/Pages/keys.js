@@ -17,7 +17,7 @@ export function keysTab(view, topic) {
     return key ? get(path`topics/${topic.name}/key`, { key, hex, to }, view.signal) : null;
   };
   return [
-    card(null, h('form.stack', { onsubmit },
+    card(null, h('form.stack.padded', { onsubmit },
       row(field('Key', input('key', { required: true, value: view.query.key }))),
       check('The key is hexadecimal', { name: 'hex', checked: view.query.hex === 'true' }),
       h('div.actions', h('button.primary', 'Look up')))),
@@ -27,7 +27,7 @@ export function keysTab(view, topic) {
 }
 
 const historyOf = (view, topic, { version, records, older }) => card(null,
-  facts(['Version', number(version)]),
+  h('div.padded', facts(['Version', number(version)])),
   records.length === 0 ? empty(version ? 'Compaction or retention has removed these records.' : 'This key has no records.') : table('History', [
     { title: 'Version', style: 'number', cell: each => number(each.version) },
     { title: 'Record', cell: ({ record }) => recordLink(topic, `${record.partition}@${record.offset}`) },

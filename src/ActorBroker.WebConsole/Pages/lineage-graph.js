@@ -108,6 +108,6 @@ export function lineageGraph(view, vertices, edges, captionOf) {
   return [
     h('div.graph.lineage', { role: 'group', 'aria-label': 'Map', tabindex: 0, class: isFitted && 'fitted' }, parts.map(({ own, views, width, height }) =>
       svg('svg', { width, height, viewBox: `0 0 ${width} ${height}` }, views.map(each => each.line), own.map(nodeView), views.map(each => each.label)))),
-    scale < 1 && h('div.pager', button(isFitted ? 'Actual size' : 'Fit to width', () => view.change({ map: isFitted ? 'actual' : 'fit' }), 'small')),
+    scale < 1 && h('div.pager.fitting', button(isFitted ? 'Actual size' : 'Fit to width', () => view.change({ map: isFitted ? 'actual' : 'fit' }), 'small')),
   ];
 }

@@ -80,6 +80,11 @@ public sealed class LineagePagesTests(ConsoleFixture fixture)
         Assert.False(await map.EvaluateAsync<bool>(Scrolls));
         await tab.InspectAsync("lineage-chain");
 
+        await tab.Page.SetViewportSizeAsync(390, 800);
+        Assert.True(await map.EvaluateAsync<bool>(
+            "map => [...map.children].every(svg => svg.getBoundingClientRect().width >= svg.getAttribute('width') - 1)"));
+        await tab.Page.SetViewportSizeAsync(Tab.Desktop.Width, Tab.Desktop.Height);
+
         await tab.PressAsync("Actual size");
         await Expect(tab.Button("Fit to width")).ToBeVisibleAsync();
         Assert.True(await map.EvaluateAsync<bool>(Scrolls));

@@ -142,6 +142,16 @@ public sealed class SearchPageTests(ConsoleFixture fixture)
     }
 
     [SkippableFact]
+    public async Task Form_of_the_keys_tab_keeps_clear_of_its_card_s_border()
+    {
+        await using var tab = await OpenAsync("padded", "tea");
+
+        await tab.FollowAsync("Keys");
+
+        await Expect(tab.Page.Locator("form", new() { HasText = "Look up" })).ToHaveCSSAsync("padding", "16px");
+    }
+
+    [SkippableFact]
     public async Task Back_closes_an_open_record_and_then_leaves_the_topic()
     {
         await using var tab = await OpenAsync("visited", "tea");
