@@ -54,7 +54,8 @@ internal sealed record TopicView(TopicRow Topic, RateHistory Rates,
     [property: Description("The caller's permissions on it.")] AccessOperation[] May,
     [property: Description("Absent without tiered storage.")] TieringView? Tiering,
     [property: Description("Absent without schema validation. The lineage map has the violations.")] ValidationView? Validation,
-    [property: Description("How long the trash would keep it after a deletion; 0 if it would not.")] long TrashMs);
+    [property: Description("How long the trash would keep it after a deletion; 0 if it would not.")] long TrashMs,
+    [property: Description("Differs from that of an earlier topic of the same name.")] Guid Id);
 
 internal sealed record ValidationView(
     [property: Description("off, id or full.")] string Key,

@@ -48,7 +48,7 @@ internal static class TopicsApi
         return new TopicView(
             rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name),
             TieringView.Of(call, topic, sample), ValidationView.Of(SettingsOf(call, topic).Validation),
-            (long)TrashRetentionOf(call, topic).TotalMilliseconds);
+            (long)TrashRetentionOf(call, topic).TotalMilliseconds, topic.Id);
     }
 
     public static async Task<Page<PartitionView>> PartitionsAsync(ApiCall call)

@@ -30,8 +30,8 @@ export function copyRecords(view, topic, search) {
     async review({ target }) {
       if (target === topic.name) throw new Error('Records are copied to another topic than their own.');
       const signal = AbortSignal.any([closed.signal, view.signal]);
-      await get(path`topics/${target}`, {}, signal);
-      copy = new Copy(topic, target, search);
+      const ids = await Promise.all([topic.name, target].map(async name => (await get(path`topics/${name}`, {}, signal)).id));
+      copy = new Copy(topic, target, ids, search);
       const report = (found, done, total) => replace(counting, muted(`${number(found)} found so far`), bar('Progress of the count', done, total));
       await copy.count(signal, report).finally(() => replace(counting));
       return reviewOf(copy, () => { copy.forget(); form.requestSubmit(); });
@@ -65,13 +65,14 @@ class Copy {
   #source; #query; #key; #stored; #to;
   #copied = 0;
 
-  constructor(topic, target, { order, offset, ...filter }) {
+  /** ids: those of both topics, because a topic that is created again under its name has none of the earlier records. */
+  constructor(topic, target, ids, { order, offset, ...filter }) {
     // In a newest-first search, the offset is the last one to include.
     const isLast = order === 'newest' && offset != null;
     this.#to = isLast ? Object.fromEntries(Array.from({ length: topic.partitions }, (_, i) => [i, offset + 1])) : {};
     this.#query = { ...filter, order: 'oldest', offset: isLast ? null : offset };
     [this.#source, this.target] = [topic.name, target];
-    this.#key = `copy ${JSON.stringify([topic.name, target, filter, offset, isLast])}`;
+    this.#key = `copy ${JSON.stringify([topic.name, target, ids, filter, offset, isLast])}`;
     this.#stored = localStorage.getItem(this.#key);
     this.state = JSON.parse(this.#stored) ?? { from: {}, copied: 0 };
     if (Date.now() - this.state.stepAt < stepMsMax) throw new Error(runsElsewhere);

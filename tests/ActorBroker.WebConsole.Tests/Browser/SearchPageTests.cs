@@ -151,6 +151,29 @@ public sealed class SearchPageTests(ConsoleFixture fixture)
         await Expect(tab.Page.Locator("form", new() { HasText = "Look up" })).ToHaveCSSAsync("padding", "16px");
     }
 
+    [SkippableTheory]
+    [InlineData("renewed-source", false)]
+    [InlineData("renewed-target", true)]
+    public async Task Copy_starts_over_when_one_of_its_topics_was_created_again(string source, bool isTarget)
+    {
+        var (cluster, target) = (await fixture.UnsecuredAsync(), $"{source}-copy");
+        await cluster.CreateAsync(target);
+        await using var tab = await OpenAsync(source, "tea", "milk");
+        await ReviewCopyAsync(tab, target, "2 records");
+        await tab.PressAsync("Copy 2 records");
+        await tab.SeeAsync($"2 records copied to {target}.");
+
+        await cluster.Admin.DeleteTopicAsync(isTarget ? target : source);
+        await cluster.CreateAsync(isTarget ? target : source);
+        if (!isTarget) await cluster.SendAsync(Record(source, null, "nut"), Record(source, null, "cake"));
+        await tab.Page.ReloadAsync();
+        await ReviewCopyAsync(tab, target, "2 records");
+        await tab.PressAsync("Copy 2 records");
+
+        await tab.SeeAsync($"2 records copied to {target}.");
+        Assert.Equal(isTarget ? ["tea", "milk"] : ["tea", "milk", "nut", "cake"], await cluster.ValuesAsync(target));
+    }
+
     [SkippableFact]
     public async Task Back_closes_an_open_record_and_then_leaves_the_topic()
     {
