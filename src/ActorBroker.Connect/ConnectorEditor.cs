@@ -17,6 +17,9 @@ internal sealed class ConnectorEditor(
     /// <summary>How long a connector gets to show that its first records have the fields that its settings name.</summary>
     private static readonly TimeSpan FirstRecordsWait = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long a paused connector that may never report a lag gets for its first measurement.</summary>
+    private static readonly TimeSpan FirstMeasurementWait = TimeSpan.FromSeconds(5);
+
     /// <param name="changes">An empty value removes the setting.</param>
     public static ConnectorDescription WithSettings(ConnectorDescription connector, IEnumerable<KeyValuePair<string, string>> changes)
     {
@@ -75,12 +78,15 @@ internal sealed class ConnectorEditor(
         throw NotApplied(connector, isNew: true, error);
     }
 
-    /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
+    /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them. A paused
+    /// connector does not start, so its new settings are rolled back if its worker reports a new error with them.</summary>
     /// <param name="accepted">The <see cref="KnownLosses"/> to end.</param>
     public async Task<(ConnectorDescription Stored, ConnectorStatus Status)> ChangeAsync(
         ConnectorDescription connector, Dictionary<Loss, string>? accepted = null)
     {
-        var before = await catalog.ReadStateAsync(await FindAsync(connector.Name), ct: ct);
+        var current = await FindAsync(connector.Name);
+        var olderError = IsPausedEdit(connector, current) ? await ErrorOfAsync(current) : null;
+        var before = await catalog.ReadStateAsync(current, ct: ct);
 
         // Read last, because topics have no conditional write, and this leaves the least time for another change before ours.
         var old = await FindAsync(connector.Name);
@@ -88,10 +94,11 @@ internal sealed class ConnectorEditor(
         await SecretExpiry.ArrangeAsync(client.Admin, catalog, old, warn, ct);
         var replaced = accepted is null ? old : await EndLossesAsync(connector, old, accepted.Keys);
         var (stored, status) = await PutAsync(connector, old, replaced.Revision);
-        var isFailing = status.State == ConnectorState.Failing;
+        var isFailing = status.State == ConnectorState.Failing
+            || (IsPausedEdit(stored, old) && status.Error is { } error && error != olderError);
         var isUndone = isFailing && (stored.Lineage != old.Lineage
             ? (await catalog.ReadPositionsAsync(stored, ct: ct)).IsEmpty
-            : !stored.Settings.ToHashSet().SetEquals(old.Settings));
+            : HasOtherSettings(stored, old));
         if (isUndone) await UndoAsync(old, before[KnownLosses.Stop], accepted ?? []);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(ct);
         return !isFailing ? (stored, status) : throw (isUndone
@@ -127,12 +134,20 @@ internal sealed class ConnectorEditor(
     /// later, raises the alarm. Other connectors may never report a lag.</summary>
     public async Task WarnOfMissingInputAsync(ConnectorDescription stored)
     {
-        var isSink = stored.Settings.ContainsKey("topics") && stored.Settings.ContainsKey("to");
-        if (!isSink && stored.Kind != "files") return;
+        if (!AlwaysReportsLag(stored)) return;
         ConnectorStatus? status = null;
         await WaitAsync(async () => (status = await StatusAsync(stored)) is not { State: ConnectorState.Running, Lag: null, Error: null });
         if (status?.Lag?.Alarm is { } alarm) warn(alarm);
     }
+
+    private static bool AlwaysReportsLag(ConnectorDescription connector) =>
+        connector.Kind == "files" || (connector.Settings.ContainsKey("topics") && connector.Settings.ContainsKey("to"));
+
+    private static bool HasOtherSettings(ConnectorDescription connector, ConnectorDescription old) =>
+        !connector.Settings.ToHashSet().SetEquals(old.Settings);
+
+    private static bool IsPausedEdit(ConnectorDescription connector, ConnectorDescription? old) =>
+        connector.Goal == ConnectorGoal.Pause && old is not null && HasOtherSettings(connector, old);
 
     private static ConnectorChangeException Invalid(string message) => new(ChangeFailure.Invalid, message);
 
@@ -174,6 +189,26 @@ internal sealed class ConnectorEditor(
         await catalog.PutBackAsync(old, ct);
     }
 
+    /// <summary>The error that a connector has before an edit, such as an unreachable database.</summary>
+    /// <remarks>That of an earlier run does not count: it may stem from the same invalid edit, which was rolled back.</remarks>
+    private async Task<string?> ErrorOfAsync(ConnectorDescription connector)
+    {
+        var status = connector.Goal == ConnectorGoal.Pause
+            ? await MeasuredStatusAsync(connector, FirstMeasurementWait)
+            : await StatusAsync(connector);
+        return status?.Error;
+    }
+
+    /// <summary>A worker reports a pause at once, and reads the settings only afterwards, to measure the lag.</summary>
+    private async Task<ConnectorStatus?> MeasuredStatusAsync(ConnectorDescription paused, TimeSpan limit)
+    {
+        ConnectorStatus? status = null;
+        await WaitAsync(
+            async () => (status = await StatusAsync(paused) ?? status) is { Lag: not null } or { Error: not null },
+            limit < patience ? limit : patience);
+        return status;
+    }
+
     private LossCopies CopiesOf(ConnectorDescription connector) => new(client, catalog, connector);
 
     /// <param name="replaced">The revision that this one follows, which a read may still return for a moment.</param>
@@ -188,6 +223,11 @@ internal sealed class ConnectorEditor(
             await WaitAsync(
                 async () => (status = await StatusAsync(stored) ?? status) is not { State: ConnectorState.Running, Records: 0 },
                 FirstRecordsWait);
+        }
+
+        if (status is { State: ConnectorState.Paused } && IsPausedEdit(stored, old))
+        {
+            status = await MeasuredStatusAsync(stored, AlwaysReportsLag(stored) ? patience : FirstMeasurementWait) ?? status;
         }
 
         // A rollback would overwrite the other change.

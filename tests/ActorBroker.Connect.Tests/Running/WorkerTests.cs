@@ -207,6 +207,9 @@ public sealed class WorkerTests
         Assert.Contains(
             "is left as it was: the setting cuont is unknown",
             (await RunAsync("resume", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "is left as it was: the setting cuont is unknown",
+            (await RunAsync("pause", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
         (await RunAsync("resume", "counter", "--set", "count=3")).Ok();
         Assert.Equal("""{"of":"next","position":"3"}""", (await RunAsync("offsets", "counter", "--json")).Ok().Lines.Single());
         (await RunAsync("offsets", "counter", "--reset", "--set", "count=1")).Ok();

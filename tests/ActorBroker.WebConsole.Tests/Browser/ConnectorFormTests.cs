@@ -94,6 +94,54 @@ public sealed class ConnectorFormTests(ConsoleFixture fixture)
     }
 
     [SkippableFact]
+    public async Task Invalid_edit_of_a_paused_connector_is_rolled_back()
+    {
+        var browser = await fixture.BrowserAsync();
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.WriteFileAsync("items.csv", "id\n1\n");
+        await cluster.PutConnectorAsync("items", "files", "from=items.csv", "topic=items");
+        await using var tab = await browser.OpenAsync(cluster, "connectors");
+        await tab.ControlAsync("Pause", "items");
+        await tab.SeeStateAsync("items", "paused");
+
+        await tab.OpenDialogAsync("Edit", "items");
+        await tab.Page.GetByText("More settings for files").ClickAsync();
+        await tab.FillAsync("interval", "soon");
+        await tab.PressAsync("Save");
+        await tab.SeeInDialogAsync("Connector items is left as it was: the setting interval = soon is not a time");
+        Assert.Equal(["from=items.csv", "topic=items"], await SettingsAsync(cluster, "items"));
+        Assert.Equal(ConnectorGoal.Pause, (await cluster.ConnectorAsync("items")).Goal);
+
+        await tab.FillAsync("interval", "1s");
+        await tab.PressAsync("Save");
+        await Expect(tab.Page.Locator("dialog")).ToHaveCountAsync(0);
+        Assert.Equal(["from=items.csv", "interval=1s", "topic=items"], await SettingsAsync(cluster, "items"));
+    }
+
+    [SkippableTheory]
+    [InlineData("from=items.jsonl", "dead-letters=off")]    // Only a run finds this error.
+    [InlineData("from=../outside.jsonl", "dead-letters=on")]    // The worker finds this one again after the edit.
+    public async Task Valid_edit_of_a_paused_connector_is_saved_despite_an_older_error(string from, string deadLetters)
+    {
+        var browser = await fixture.BrowserAsync();
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.WriteFileAsync("items.jsonl", "no JSON\n");
+        await cluster.PutConnectorAsync("items", "files", from, deadLetters, "topic=items");
+        await using var tab = await browser.OpenAsync(cluster, "connectors");
+        await tab.SeeStateAsync("items", "failing");
+        await tab.ControlAsync("Pause", "items");
+        await tab.SeeStateAsync("items", "paused");
+
+        await tab.OpenDialogAsync("Edit", "items");
+        await tab.Page.GetByText("More settings for files").ClickAsync();
+        await tab.FillAsync("interval", "1s");
+        await tab.PressAsync("Save");
+
+        await Expect(tab.Page.Locator("dialog")).ToHaveCountAsync(0);
+        Assert.Contains("interval=1s", await SettingsAsync(cluster, "items"));
+    }
+
+    [SkippableFact]
     public async Task Edit_neither_overwrites_a_concurrent_one_nor_shows_or_loses_a_stored_secret()
     {
         const string Query = "SELECT id\r\nFROM items";
